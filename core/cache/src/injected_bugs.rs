@@ -1,10 +1,24 @@
-//! How injected bugs (see [`InjectedBug`](flotilla_types::InjectedBug)) corrupt the cache. None of
+//! How injected bugs (see [`InjectedBug`]) corrupt the cache. None of
 //! this comes from the log.
 
 use super::command::{Sequence, SessionId};
 use super::session::SessionTable;
 use super::state::Cache;
 use super::store::Content;
+use crate::Keyspace;
+use flotilla_types::InjectedBug;
+
+impl Keyspace<'_> {
+    /// Tells whether a command is to make the mistake of an injected bug, and notes that it does.
+    #[inline]
+    pub fn shows_bug(&mut self, bug: InjectedBug) -> bool {
+        let is_on = self.mutants.is_on(bug);
+        if is_on {
+            self.bug = Some(bug);
+        }
+        is_on
+    }
+}
 
 impl Cache {
     /// Forgets that a request was applied, so that a copy is applied again. Returns whether it was.

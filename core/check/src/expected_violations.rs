@@ -61,8 +61,12 @@ pub fn unexpected(world: &World, checker: &Checker) -> Vec<Check> {
     // check may fail too.
     let may_lack_later = scenario.origin.predates_reply_invariant()
         && (scenario.mutants.any() || !expected.is_empty());
+    // A wrong reply may fail both checks of replies, so it is enough to name one.
+    let is_expected = |check: &Check| expected.iter().any(|name| name == check.name());
+    let of_replies = [Check::Linearizable, Check::RepliesAreRight];
+    let expects_wrong_reply = may_lack_later || of_replies.iter().any(is_expected);
+
     let seen = checker.violations().iter().map(|violation| violation.check);
-    let seen = seen.filter(|check| !(may_lack_later && *check == Check::RepliesAreRight));
-    seen.filter(|check| !expected.iter().any(|name| name == check.name()))
+    seen.filter(|check| !(is_expected(check) || expects_wrong_reply && of_replies.contains(check)))
         .collect()
 }

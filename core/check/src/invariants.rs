@@ -21,8 +21,8 @@ use super::invariant_list::{CHECKS, Check};
 use super::linearizability::{Contradiction, ExpiryBounds, History, Record, Sent};
 use acknowledged::Acknowledged;
 use client_replies::ClientReplies;
-pub(crate) use clients::read_at;
-use clients::{answer, sent_answer};
+use clients::answer;
+pub(crate) use clients::{read_at, sent_answer};
 use flotilla_cache::{Command, Execution, Sequence, SessionId};
 use flotilla_replica::{AppliedDigest, ClientId, Request, RequestBody, StopError};
 use flotilla_sim::{
@@ -167,6 +167,10 @@ impl Checker {
 
     /// Runs the checks of every run.
     pub(crate) fn check_step(&mut self, world: &World, step: &Step) {
+        if world.is_replay() {
+            self.history.judge_no_key();
+        }
+
         let mut failures = Vec::new();
         for event in &step.events {
             self.expiry_bounds.observe(world, event);
@@ -201,11 +205,15 @@ impl Checker {
                 (Place::Client(client), SimEventKind::Sent { message, .. }) => {
                     let sent = world.network().get(*message).map(|sent| &sent.payload);
                     if let Some(Payload::Request(Request {
+                        id,
                         body: RequestBody::Command(Command::Apply(apply)),
                         ..
                     })) = sent
                     {
-                        self.history.on_sent(*client, apply);
+                        // A server's request is shown as operations in the step that sends it.
+                        let server = world.server_of_request(*client, *id);
+                        let began = server.map(|_| step.time);
+                        self.history.on_sent(*client, began, apply);
                     }
                 }
                 (

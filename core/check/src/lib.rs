@@ -22,6 +22,7 @@ mod linearizability;
 mod liveness;
 mod liveness_coverage;
 mod slow_invariants;
+mod string_commands;
 #[cfg(test)]
 mod tests;
 
@@ -31,6 +32,6 @@ pub use invariant_list::Check;
 pub use invariants::redis_replies::is_command;
 pub use invariants::{Checker, Violation};
 pub use linearizability::{
-    Call, Contradiction, Environment, EventTime, History, LinearizationPoint, OperationStatus,
-    Outcome, Record, Recorded, RightAnswer, Sent,
+    Call, Contradiction, Environment, EventTime, History, LinearizationPoint, LogPlace,
+    OperationStatus, Outcome, Record, Recorded, RightAnswer, Sent,
 };

@@ -4,7 +4,10 @@
 //! and its answer, so that a single cache would have given every answer (Herlihy and Wing,
 //! "Linearizability", TOPLAS 1990). This module sees only requests and answers. It does not know
 //! leaders or servers, so none of their bugs can hide a wrong answer from it. The one exception is
-//! that it learns what became of writes that clients gave up (`history/given_up.rs`).
+//! that it learns where in the log each write was applied (`history/logged.rs`).
+//!
+//! It judges the Redis commands of `string_commands`, and the typed requests that Redis lacks. After
+//! any other command, it stops judging the keys that this may have written (`foreign_keys.rs`).
 //!
 //! The search is that of Wing and Gong, with Lowe's just-in-time linearization and memoization
 //! ("Testing for linearizability", 2017), made incremental. Operations without a common key are
@@ -17,11 +20,12 @@
 //!
 //! Start with `call.rs` (operations and answers), `model.rs` (a single cache) and `search.rs`, then
 //! `history.rs` (the incremental part), `contradiction.rs` (the smallest explanation), `record.rs`
-//! (what the playground shows) and `expiry_bounds.rs` (clocks and capacity).
+//! (what the playground shows) and `expiry_bounds.rs` (clocks and evictions).
 
 mod call;
 mod contradiction;
 mod expiry_bounds;
+mod foreign_keys;
 mod history;
 mod model;
 mod record;
@@ -29,7 +33,7 @@ mod search;
 #[cfg(test)]
 mod tests;
 
-pub use call::{Call, EventTime, Outcome, Sent};
+pub use call::{Call, EventTime, LogPlace, Outcome, Sent};
 pub use contradiction::{Contradiction, RightAnswer};
 pub use expiry_bounds::ExpiryBounds;
 pub use history::History;

@@ -63,7 +63,7 @@ impl LivenessChecker {
     /// The name of the first check that fails, and what it saw.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> Option<(&'static str, String)> {
         self.health.observe(world, step);
-        self.availability.observe(step);
+        self.availability.observe(world, step);
         self.writes.observe(world, step);
         self.catch_up.observe(step);
         self.alerts.observe(world, step);

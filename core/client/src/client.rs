@@ -32,7 +32,7 @@ pub struct Client {
     servers: u32,
     rng: Rng,
     session: Option<SessionHandle>,
-    /// Batcher that wait for a session or for room in the window, oldest first.
+    /// Calls that wait for a session or for room in the window, oldest first.
     waiting: List<Waiting>,
     /// All requests in flight, by number.
     requests: SmallMap<u64, InFlight>,

@@ -5,15 +5,23 @@ use crate::decimal::Decimal;
 use crate::resp::Value;
 use bytes::Bytes;
 use flotilla_cache::{CachedKey, KeyEvent, Keyspace, Refusal};
+use flotilla_types::InjectedBug;
 
 pub(crate) fn add(keyspace: &mut Keyspace<'_>, key: &[u8], by: i64) -> Outcome {
-    let value = keyspace
-        .string(key)?
-        .map_or(Ok(0), |cached| integer(cached.value()))?;
+    let cached = keyspace.string(key)?;
+    let expires = cached.is_some_and(|cached| cached.expires.is_some());
+    let value = cached.map_or(Ok(0), |cached| integer(cached.value()))?;
     let sum = value
         .checked_add(by)
         .ok_or(Refusal::Overflow { value, by })?;
-    keyspace.set_value(key, itoa::Buffer::new().format(sum).as_bytes())?;
+
+    let mut buffer = itoa::Buffer::new();
+    let digits = buffer.format(sum).as_bytes();
+    if expires && keyspace.shows_bug(InjectedBug::CounterLosesExpiry) {
+        keyspace.set(key, digits, None)?;
+    } else {
+        keyspace.set_value(key, digits)?;
+    }
     keyspace.notify(KeyEvent::INCRBY, key);
     Ok(sum.into())
 }

@@ -1,24 +1,26 @@
 //! A simulated client: its queued operations, its workload and its last answer.
 //!
-//! Sessions, retries and redirects are those of [`flotilla_client::Client`], which real programs
-//! use too. Start with [`Client::on_deadline`] and [`Client::on_response`].
+//! It sends its operations as the *paper's client*, which has a session and retries by itself. That
+//! is [`flotilla_client::Client`], which a real server uses too. With `clients.connections`, it sends
+//! Redis commands over connections to one server instead (`pool.rs`).
+//!
+//! Start with [`Client::on_deadline`] and [`Client::on_response`].
 
 pub(crate) mod display;
-mod protocol;
+mod pool;
 mod result;
 mod workload;
 
-use super::scenario::{Operation, Workload};
-use crate::Node;
+use super::scenario::{MAX_CONNECTIONS, Operation, Workload};
 use flotilla_cache::SessionId;
-use flotilla_client::{CallError, CallId, CallResult};
-use flotilla_replica::monitoring::ClientWrites;
-use flotilla_replica::{ClientId, Request, Response};
+use flotilla_client::{CallError, CallId, CallResult, Reply};
+use flotilla_replica::{ClientId, Request, Response, Staleness};
 use flotilla_types::{
-    ConfigError, Duration, Index, Instant, List, NodeId, Rng, Settings, SmallMap, earlier, settings,
+    ConfigError, Duration, Instant, List, NodeId, Rng, Settings, SmallMap, earlier, settings,
 };
-use protocol::Protocol;
+use pool::Pool;
 use serde::Serialize;
+use std::ops::Range;
 use std::sync::Arc;
 use workload::RunningWorkload;
 
@@ -46,9 +48,10 @@ settings! {
         /// How long a session may be idle before its client sends a keep-alive. Unless this is well
         /// below cache.session_timeout, sessions expire.
         keep_alive: Duration = Duration::secs(20), in Duration::millis(1)..=Duration::secs(7 * 86_400);
-        /// Above 0, each client goes through a server with this many connections, as Redis clients
-        /// do. The server batches queued requests into one entry or read, and all reads are quorum
-        /// reads.
+        /// Above 0, each client sends its commands over this many Redis connections to one server,
+        /// and reconnects to the next one if that server ends. The server retries until `deadline`,
+        /// and all reads are quorum reads. Requests that are no Redis commands on database 0, or
+        /// may block, still go directly to the cluster.
         connections: u32 = 0, in 0..=1_024, "connections";
     }
 }
@@ -68,6 +71,14 @@ impl ClientConfig {
         Ok(())
     }
 
+    /// Returns the numbers of the connections that `connections` asks for. They follow those that
+    /// an action can name.
+    #[must_use]
+    pub fn pool(&self) -> Range<u32> {
+        let first = MAX_CONNECTIONS + 1;
+        first..first + self.connections
+    }
+
     fn for_one_client(&self) -> flotilla_client::Config {
         flotilla_client::Config {
             window: self.window,
@@ -83,13 +94,14 @@ impl ClientConfig {
 /// A simulated client. Cloning is cheap.
 #[derive(Clone, Debug)]
 pub struct Client {
-    protocol: Protocol,
+    protocol: Box<flotilla_client::Client>,
     /// The deadline of `protocol`, kept here because the world asks for it at every step.
     protocol_deadline: Option<Instant>,
     queue: List<Queued>,
     /// Holds what was queued when the client began to rest. It is `None` unless the client rests.
     deferred: Option<List<Queued>>,
     in_flight: SmallMap<CallId, SentOperation>,
+    pool: Pool,
     last_answer: Option<Arc<Answered>>,
     answers: Answers,
     workload: Option<RunningWorkload>,
@@ -109,20 +121,42 @@ struct Paused {
 
 #[derive(Clone, Debug)]
 struct Queued {
+    /// The operation as it is sent.
     operation: Arc<Operation>,
+    /// Whether the scenario has written it as a verb such as `get`, and not as a Redis command.
+    is_verb: bool,
     /// The write to send next if this read finds nothing.
     on_miss: Option<Arc<Operation>>,
     is_of_workload: bool,
 }
 
+impl Queued {
+    fn new(operation: Operation) -> Queued {
+        Queued {
+            is_verb: !matches!(operation, Operation::Redis { .. } | Operation::Batch { .. }),
+            operation: Arc::new(operation.sent()),
+            on_miss: None,
+            is_of_workload: false,
+        }
+    }
+
+    fn of_workload(operation: Operation, on_miss: Option<Operation>) -> Queued {
+        Queued {
+            on_miss: on_miss.map(Arc::new),
+            is_of_workload: true,
+            ..Queued::new(operation)
+        }
+    }
+}
+
 #[derive(Clone, Debug)]
 struct SentOperation {
-    operation: Arc<Operation>,
-    on_miss: Option<Arc<Operation>>,
+    queued: Queued,
     invoked_at: Instant,
 }
 
-/// How many operations ended, and how.
+/// How many operations ended, and how. The reply to a command that a scenario has written out counts
+/// only in `all`, because the scenario may be about an error or a missing key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Answers {
     pub all: u64,
@@ -135,17 +169,29 @@ pub struct Answers {
 }
 
 impl Answers {
-    fn count(&mut self, result: &OperationResult) {
+    fn count(&mut self, answered: &Answered, is_verb: bool) {
         self.all += 1;
-        match result {
-            OperationResult::Refused(_) | OperationResult::GivenUp { .. } => self.refused += 1,
-            OperationResult::Found { value: Some(_), .. } => self.found += 1,
-            OperationResult::Found { value: None, .. } => self.not_found += 1,
-            OperationResult::Applied { .. }
-            | OperationResult::FoundMany { .. }
-            | OperationResult::Listed { .. } => {}
+        let result = &answered.result;
+        match result.reply() {
+            Some(_) if !is_verb => {}
+            Some(reply) if reply.starts_with(b"-") => self.refused += 1,
+            Some(reply) if reply.starts_with(b"$-1") => {
+                self.not_found += u64::from(is_get(answered))
+            }
+            Some(_) => self.found += u64::from(is_get(answered)),
+            None => {
+                self.refused += u64::from(matches!(
+                    result,
+                    OperationResult::Refused(_) | OperationResult::GivenUp { .. }
+                ));
+            }
         }
     }
+}
+
+fn is_get(answered: &Answered) -> bool {
+    let row = answered.operation.redis_command();
+    row.is_some_and(|row| row.name == "get")
 }
 
 /// The call ids of `show_invoked` begin above this. The client's own calls have lower ones.
@@ -162,6 +208,8 @@ pub struct Answered {
     pub invoked_at: Instant,
     pub answered_at: Instant,
     pub result: OperationResult,
+    /// How outdated the result may be. Only the stale reads of the paper's client have it.
+    pub staleness: Option<Staleness>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
@@ -191,19 +239,18 @@ pub struct ClientOutput {
 
 impl Client {
     /// Creates a client. Client 1 asks server 1 first, client 2 asks server 2, and so on.
-    pub(crate) fn new(
-        id: ClientId,
-        config: &ClientConfig,
-        servers: u32,
-        rng: Rng,
-        has_reliable_links: bool,
-    ) -> Client {
+    pub(crate) fn new(id: ClientId, config: &ClientConfig, servers: u32, rng: Rng) -> Client {
+        let protocol = flotilla_client::Client::new(id, config.for_one_client(), servers, rng);
         Client {
-            protocol: Protocol::new(id, config, servers, rng, has_reliable_links),
+            protocol: Box::new(protocol),
             protocol_deadline: None,
             queue: List::new(),
             deferred: None,
             in_flight: SmallMap::new(),
+            pool: Pool {
+                numbers: config.pool(),
+                ..Pool::default()
+            },
             last_answer: None,
             answers: Answers::default(),
             workload: None,
@@ -220,12 +267,7 @@ impl Client {
         operations: impl IntoIterator<Item = Operation>,
         out: &mut ClientOutput,
     ) {
-        let queued = operations.into_iter().map(|operation| Queued {
-            operation: operation.into(),
-            on_miss: None,
-            is_of_workload: false,
-        });
-        self.queue.extend(queued);
+        self.queue.extend(operations.into_iter().map(Queued::new));
         self.invoke(now, out);
     }
 
@@ -328,11 +370,8 @@ impl Client {
             }
             let (operation, on_miss) = workload.draw();
             if self.queue.len() < MAX_QUEUED {
-                self.queue.push_back(Queued {
-                    operation: operation.into(),
-                    on_miss: on_miss.map(Arc::new),
-                    is_of_workload: true,
-                });
+                self.queue
+                    .push_back(Queued::of_workload(operation, on_miss));
             } else {
                 self.skipped += 1;
             }
@@ -363,48 +402,34 @@ impl Client {
         self.protocol.add_server(server);
     }
 
-    /// Notes that a request to this server was lost, or its answer.
-    pub(super) fn on_loss(&mut self, now: Instant, server: NodeId) {
-        self.protocol.on_loss(now, server);
-        self.protocol_deadline = self.protocol.deadline();
-    }
-
-    pub(super) fn client_writes(&self, server: NodeId) -> Option<ClientWrites> {
-        self.protocol.client_writes(server)
-    }
-
-    /// Updates a client that goes through a server with the servers' current state.
-    pub(super) fn follow(&mut self, now: Instant, nodes: &[Node], out: &mut ClientOutput) {
-        if self.paused.is_none() {
-            self.call_protocol(
-                now,
-                |protocol, output| protocol.follow(now, nodes, output),
-                out,
-            );
-            self.invoke(now, out);
+    /// Tells whether another operation may be sent now.
+    fn has_room(&self) -> bool {
+        if self.paused.is_some() {
+            return false;
         }
+        if self.pool.numbers.is_empty() {
+            return self.protocol.has_room();
+        }
+        let own = self.in_flight.range(..CallId(MAX_OWN_CALL_ID)).count();
+        own + self.pool.open.len() < self.pool.numbers.len()
     }
 
-    /// Sends queued operations until the window is full.
+    /// Sends queued operations as the paper's client, until the window is full or the next one
+    /// needs a connection.
     fn invoke(&mut self, now: Instant, out: &mut ClientOutput) {
-        while self.paused.is_none() && self.protocol.has_room() {
-            let Some(Queued {
-                operation, on_miss, ..
-            }) = self.queue.pop_front()
-            else {
-                return;
-            };
+        while self.has_room()
+            && !self.needs_connection()
+            && let Some(queued) = self.queue.pop_front()
+        {
+            let operation = &queued.operation;
             out.events.push(ClientEvent::Invoked(operation.clone()));
             let mut output = flotilla_client::Output::default();
             let call = self
                 .protocol
-                .call(now, result::call(&operation), &mut output);
-            let in_flight = SentOperation {
-                operation,
-                on_miss,
-                invoked_at: now,
-            };
-            self.in_flight.insert(call, in_flight);
+                .call(now, result::call(operation), &mut output);
+            let invoked_at = now;
+            self.in_flight
+                .insert(call, SentOperation { queued, invoked_at });
             self.apply_output(now, output, out);
         }
     }
@@ -412,7 +437,7 @@ impl Client {
     fn call_protocol(
         &mut self,
         now: Instant,
-        call: impl FnOnce(&mut Protocol, &mut flotilla_client::Output),
+        call: impl FnOnce(&mut flotilla_client::Client, &mut flotilla_client::Output),
         out: &mut ClientOutput,
     ) {
         let mut output = flotilla_client::Output::default();
@@ -449,17 +474,12 @@ impl Client {
     ) -> CallId {
         let last = self.in_flight.last().map_or(0, |(last, _)| last.0);
         let call = CallId(last.max(MAX_OWN_CALL_ID) + 1);
-        let operation = Arc::new(operation);
+        let queued = Queued::new(operation);
         out.events
-            .push(ClientEvent::Invoked(Arc::clone(&operation)));
-        self.in_flight.insert(
-            call,
-            SentOperation {
-                operation,
-                on_miss: None,
-                invoked_at: now,
-            },
-        );
+            .push(ClientEvent::Invoked(Arc::clone(&queued.operation)));
+        let invoked_at = now;
+        self.in_flight
+            .insert(call, SentOperation { queued, invoked_at });
         call
     }
 
@@ -488,38 +508,43 @@ impl Client {
         result: CallResult,
         out: &mut ClientOutput,
     ) {
-        let Some(SentOperation {
-            operation,
-            on_miss,
-            invoked_at,
-        }) = self.in_flight.remove(&call)
-        else {
+        let Some(SentOperation { queued, invoked_at }) = self.in_flight.remove(&call) else {
             return;
         };
 
+        let staleness = match &result {
+            Ok(Reply::Found { staleness, .. }) => *staleness,
+            _ => None,
+        };
         let answered = Arc::new(Answered {
-            operation,
+            operation: Arc::clone(&queued.operation),
             invoked_at,
             answered_at: now,
             result: OperationResult::of(result),
+            staleness,
         });
-
         let (hits, misses) = answered.hits_and_misses();
         self.hits += hits;
         self.misses += misses;
-        if let Some(operation) = on_miss
-            && misses > 0
-        {
-            self.queue.push_front(Queued {
-                operation,
-                on_miss: None,
-                is_of_workload: true,
-            });
-        }
 
-        self.answers.count(&answered.result);
+        // The pool finishes its operations when their replies reach its connections.
+        let is_shown = call.0 > MAX_OWN_CALL_ID;
+        if !(is_shown && self.pool.is_used) {
+            self.finish(queued, &answered);
+        }
         self.last_answer = Some(Arc::clone(&answered));
         out.events.push(ClientEvent::Answered(answered));
+    }
+
+    /// Counts an operation that has ended, and queues the write that follows a miss.
+    fn finish(&mut self, queued: Queued, answered: &Answered) {
+        self.answers.count(answered, queued.is_verb);
+        if let Some(write) = queued.on_miss
+            && answered.hits_and_misses().1 > 0
+        {
+            let write = Arc::unwrap_or_clone(write);
+            self.queue.push_front(Queued::of_workload(write, None));
+        }
     }
 }
 
@@ -527,34 +552,27 @@ impl Client {
 impl Client {
     #[must_use]
     pub fn id(&self) -> ClientId {
-        self.protocol.client().id()
+        self.protocol.id()
     }
 
     #[must_use]
     pub fn session(&self) -> Option<SessionId> {
-        self.protocol.client().session()
-    }
-
-    /// Returns the server through which the client sends, if any.
-    #[must_use]
-    pub fn server(&self) -> Option<NodeId> {
-        self.protocol.server()
-    }
-
-    pub(crate) fn is_snapshot_reply_index(&self, index: Index) -> bool {
-        self.protocol.client().is_snapshot_reply_index(index)
+        self.protocol.session()
     }
 
     /// Returns the oldest operation in flight, and how many times it was sent.
     #[must_use]
     pub fn current(&self) -> Option<(&Operation, u64)> {
-        let (call, oldest) = self.in_flight.first()?;
-        Some((&oldest.operation, self.protocol.client().attempts(*call)))
+        match self.in_flight.first() {
+            Some((call, oldest)) => Some((&oldest.queued.operation, self.protocol.attempts(*call))),
+            None => Some((&self.pool.open.first()?.1.queued.operation, 0)),
+        }
     }
 
     #[must_use]
     pub fn in_flight(&self) -> usize {
-        self.in_flight.len()
+        // An operation of the pool is in `in_flight` only while its server asks the cluster.
+        self.in_flight.len().max(self.pool.open.len())
     }
 
     #[must_use]
@@ -564,7 +582,7 @@ impl Client {
 
     #[must_use]
     pub fn target(&self) -> NodeId {
-        self.protocol.client().target()
+        self.protocol.target()
     }
 
     #[must_use]

@@ -15,11 +15,11 @@ mod host;
 mod scripts;
 
 pub(crate) use applications::WAITERS;
-pub(crate) use broken::BrokenConnections;
+use broken::BrokenConnections;
 pub(crate) use client_connections::ClientConnections;
 pub use scripts::CallList;
 
-use crate::client::ClientOutput;
+use crate::client::{Client, ClientOutput};
 use crate::network::{Address, MessageId, Payload};
 use crate::node::Status;
 use crate::scenario::Action;
@@ -30,7 +30,7 @@ use flotilla_cache::Notice;
 use flotilla_client::ConnectionState;
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Response};
-use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, StableHash};
+use flotilla_types::{Duration, Index, Instant, NodeId, SmallMap};
 use serde::Serialize;
 use std::sync::Arc;
 
@@ -38,8 +38,8 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct ConnectionEvent {
     pub client: ClientId,
-    /// The connection's number, as actions give it. Applications use numbers above 100. After
-    /// [`Traffic::Closed`], a number may be reused.
+    /// The connection's number, as actions give it. A client's [pool](crate::ClientConfig::pool) and
+    /// its applications use numbers above 100. After [`Traffic::Closed`], a number may be reused.
     pub connection: u32,
     pub traffic: Traffic,
 }
@@ -110,9 +110,7 @@ impl World {
     #[must_use]
     pub fn is_snapshot_reply_index(&self, client: ClientId, index: Index) -> bool {
         let connections = self.connections.get(&client);
-        let proxied = self.clients().get(client.0 as usize - 1);
         connections.is_some_and(|all| all.is_snapshot_reply_index(index))
-            || proxied.is_some_and(|client| client.is_snapshot_reply_index(index))
     }
 
     /// Returns the `request_timeout` of the client's server, if it has ever had a connection.
@@ -142,13 +140,9 @@ impl World {
 
     pub(crate) fn act_on_connection(&mut self, client: ClientId, action: &Action) {
         let now = self.now();
-        let seed = self.scenario().seed;
-        let stream = StableHash::of(seed).text("connections").number(client.0);
-        let rng = Rng::new(stream.finish());
-        let has_reliable_links = self.scenario().has_reliable_links();
-        let connections = self.connections.get_or_insert_with(client, || {
-            ClientConnections::new(client, rng, has_reliable_links, seed).into()
-        });
+        let scenario = Arc::clone(self.scenario());
+        let new = || ClientConnections::new(client, &scenario).into();
+        let connections = self.connections.get_or_insert_with(client, new);
         let events = &mut self.connection_events;
         if let Err(node) = Arc::make_mut(connections).act(now, action, &self.nodes, events) {
             self.refuse(ActionRefusal::IsDown { node });
@@ -158,30 +152,15 @@ impl World {
     /// Returns the server whose links a request of this client, or the answer to it, takes.
     #[must_use]
     pub fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
-        let connections = self.connections.get(&client)?;
-        // `ClientConnections` recognizes its requests by their high numbers. With
-        // `clients.connections`, the client's own requests have such numbers too, so exclude those.
-        let is_from_proxied_client =
-            self.scenario().clients.connections > 0 && !connections.has_open_request(request);
-        if is_from_proxied_client {
-            return None;
-        }
-        connections.server_of_request(request)
+        self.connections.get(&client)?.server_of_request(request)
     }
 
     /// Sums up the writes of all clients that are connected to this server.
     #[must_use]
     pub fn client_writes(&self, server: NodeId) -> ClientWrites {
-        let of_connections = self
-            .connections
+        self.connections
             .values()
-            .filter_map(|connections| connections.client_writes(server));
-        let of_proxied_clients = self
-            .clients
-            .iter()
-            .filter_map(|client| client.client_writes(server));
-        of_connections
-            .chain(of_proxied_clients)
+            .filter_map(|connections| connections.client_writes(server))
             .fold(ClientWrites::default(), |sum, writes| ClientWrites {
                 are_waiting: sum.are_waiting || writes.are_waiting,
                 answered: sum.answered + writes.answered,
@@ -198,8 +177,7 @@ impl World {
             Payload::Response(response) => (response.client, response.id),
             Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => return None,
         };
-        let are_clients_proxied = self.scenario().clients.connections > 0 && !self.is_replay();
-        let is_forwarded = are_clients_proxied || self.server_of_request(client, request).is_some();
+        let is_forwarded = self.server_of_request(client, request).is_some();
         (is_forwarded && self.scenario().has_reliable_links()).then_some(client)
     }
 
@@ -236,7 +214,6 @@ impl World {
         if let Some(connections) = self.connections.get_mut(&client) {
             Arc::make_mut(connections).on_loss(now, server);
         }
-        self.clients[client.0 as usize - 1].on_loss(now, server);
     }
 
     /// Passes a response to the client's connections. Returns it if it is not for them.
@@ -277,48 +254,83 @@ impl World {
     /// Advances the connections of all clients that have work to do. It runs at the end of each
     /// step.
     pub(crate) fn serve_connections(&mut self) {
-        if self.connections.is_empty() {
-            return;
+        if self.scenario().clients.connections > 0 {
+            self.open_pools();
         }
 
         let now = self.now();
-        let is_due = |connections: &ClientConnections| connections.is_due(now, &self.nodes);
+        let is_due = |client: &ClientId, connections: &ClientConnections| {
+            let client = &self.clients[client.0 as usize - 1];
+            connections.is_due(now, &self.nodes, client)
+        };
         let due = self
             .connections
             .iter()
-            .filter(|(_, connections)| is_due(connections));
+            .filter(|(client, connections)| is_due(client, connections));
 
         // A replica hands out its notices once, but each client of that server needs them.
         let mut notices_by_server = SmallMap::new();
         for client in Vec::from_iter(due.map(|(client, _)| *client)) {
-            let server = self.server_of(client);
-            let clients_of_server = self
-                .connections
-                .values()
-                .filter(|other| other.server() == server);
-            let has_neighbors = clients_of_server.count() > 1;
-
-            let Some(connections) = self.connections.get_mut(&client).map(Arc::make_mut) else {
-                continue;
-            };
-            let events = &mut self.connection_events;
-            connections.follow_servers(now, &self.nodes, events);
-            connections.hear_reports(now, &self.nodes, &self.network);
-
-            let notices = connections.server().map(|server| {
-                let node = &mut self.nodes[server.0 as usize - 1];
-                notices_by_server
-                    .get_or_insert_with(server, || take_notices(node))
-                    .clone()
-            });
-            let mut out = ClientOutput::default();
-            let notices = notices.unwrap_or_default();
-            connections.advance(now, &self.nodes, &notices, has_neighbors, events);
-            connections.send_requests(now, &mut self.clients[client.0 as usize - 1], &mut out);
+            let out = self.serve_client(client, &mut notices_by_server);
             if let Some(server) = self.server_of(client) {
                 self.follow_tracking(server);
             }
             self.carry_out_client(client, out);
+        }
+    }
+
+    /// Prepares the connections of the clients whose pool is about to send its first command.
+    fn open_pools(&mut self) {
+        let scenario = Arc::clone(self.scenario());
+        let waiting = self
+            .clients
+            .iter()
+            .filter(|client| client.needs_connection());
+        for client in waiting.map(Client::id) {
+            self.connections.get_or_insert_with(client, || {
+                let mut connections = ClientConnections::new(client, &scenario);
+                connections.request_timeout = scenario.clients.deadline;
+                connections.into()
+            });
+        }
+    }
+
+    /// Lets one client and its server exchange commands and replies, until neither has more to send.
+    fn serve_client(
+        &mut self,
+        id: ClientId,
+        notices_by_server: &mut SmallMap<NodeId, Vec<Notice>>,
+    ) -> ClientOutput {
+        let now = self.now();
+        let server = self.server_of(id);
+        let all = self.connections.values();
+        let has_neighbors = all.filter(|other| other.server() == server).count() > 1;
+
+        let mut out = ClientOutput::default();
+        let Some(connections) = self.connections.get_mut(&id).map(Arc::make_mut) else {
+            return out;
+        };
+        let client = &mut self.clients[id.0 as usize - 1];
+        let events = &mut self.connection_events;
+        let seen = events.len();
+        connections.follow_servers(now, &self.nodes, events);
+        client.on_traffic(now, &events[seen..], &mut out);
+        connections.send_pooled(now, &self.nodes, client, &mut out, events);
+        connections.hear_reports(now, &self.nodes, &self.network);
+
+        let notices = connections.server().map(|server| {
+            let node = &mut self.nodes[server.0 as usize - 1];
+            &notices_by_server.get_or_insert_with(server, || take_notices(node))[..]
+        });
+        let notices = notices.unwrap_or_default();
+        loop {
+            let seen = events.len();
+            connections.advance(now, &self.nodes, notices, has_neighbors, events);
+            connections.send_requests(now, client, &mut out);
+            client.on_traffic(now, &events[seen..], &mut out);
+            if !connections.send_pooled(now, &self.nodes, client, &mut out, events) {
+                return out;
+            }
         }
     }
 

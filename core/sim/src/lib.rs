@@ -29,7 +29,7 @@ mod timeline;
 mod world;
 
 pub use actions::machine_faults::SavedDisk;
-pub use client::display::{WORD_BYTES, operation as shown_operation};
+pub use client::display::operation as shown_operation;
 pub use client::{
     Answered, Answers, Client, ClientConfig, ClientEvent, ClientOutput, OperationResult,
     RetryReason,
@@ -63,10 +63,10 @@ pub use node::throttle::Throttle;
 pub use node::{Failure, LastCrash, Node, Status};
 pub use replay::{OpenError, Recording, Rerun, RerunResult};
 pub use scenario::{
-    Action, Answer, Application, AsCommand, DiskConfig, DiskPart, Distribution, Exercise, Expect,
-    Field, FieldKind, Gaps, Keep, LinkChange, Operation, Origin, Question, ReadPath, Scenario,
-    ScenarioError, ScenarioFile, Story, StoryStage, StoryStep, SyntaxError, Task, TimedAction,
-    VERSION, Verb, Warning, WhatIf, Workload, bounds, editing, own_actions,
+    Action, Answer, Application, AsCommand, CommandLine, DiskConfig, DiskPart, Distribution,
+    Exercise, Expect, Field, FieldKind, Gaps, Keep, LinkChange, Operation, Origin, Question,
+    ReadPath, Scenario, ScenarioError, ScenarioFile, Story, StoryStage, StoryStep, SyntaxError,
+    Task, TimedAction, VERSION, Verb, Warning, WhatIf, Workload, bounds, editing, own_actions,
 };
 pub use timeline::branch::{Branch, branch_point};
 pub use timeline::{Checkpoints, Observer, Replay, StepTimes, Timeline};

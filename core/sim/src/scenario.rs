@@ -17,6 +17,7 @@ mod aliases;
 mod application;
 mod as_command;
 mod cache_settings;
+mod command_line;
 pub mod editing;
 mod exercise;
 mod file;
@@ -54,6 +55,11 @@ mod typescript {
     #[expect(dead_code, reason = "only its TypeScript counts")]
     #[tsify::declare]
     pub type Delays = String;
+
+    /// A Redis command in the syntax of redis-cli: "SET color blue".
+    #[expect(dead_code, reason = "only its TypeScript counts")]
+    #[tsify::declare]
+    pub type CommandLine = String;
 }
 
 pub use action::{Action, DiskPart, Keep, ReadPath, TimedAction};
@@ -61,6 +67,7 @@ pub(crate) use aliases::sent_value;
 pub use application::Application;
 pub use as_command::AsCommand;
 pub(crate) use cache_settings::set_cache_setting;
+pub use command_line::CommandLine;
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};
 pub use file::{ScenarioFile, Warning};
 pub use legacy::Origin;

@@ -118,13 +118,7 @@ impl World {
         };
         let clients = (1..=scenario.clients.count).map(|id| {
             let stream = stream("client", id);
-            Client::new(
-                ClientId(id),
-                &scenario.clients,
-                scenario.nodes,
-                stream,
-                scenario.has_reliable_links(),
-            )
+            Client::new(ClientId(id), &scenario.clients, scenario.nodes, stream)
         });
 
         let mut world = World {
@@ -184,7 +178,6 @@ impl World {
         // These parts react to whatever the step has changed.
         self.advance_roll_calls();
         self.replace_stalled_connections();
-        self.follow_servers();
         self.serve_connections();
         self.update_alerts(time);
 
@@ -373,25 +366,6 @@ impl World {
                 self.repeated_requests.insert(self.recreations, index.0);
             }
             _ => {}
-        }
-    }
-
-    /// Updates the clients that go through a server with that server's state.
-    fn follow_servers(&mut self) {
-        if self.scenario.clients.connections == 0 || self.is_replay() {
-            return;
-        }
-
-        for index in 0..self.clients.len() {
-            // Client n begins at server n. Servers boot one after the other, so wait for that one,
-            // or all clients would pick server 1.
-            let home_server = &self.nodes[index % self.nodes.len()];
-            if home_server.runs() == 0 {
-                continue;
-            }
-            let mut out = ClientOutput::default();
-            self.clients[index].follow(self.now, &self.nodes, &mut out);
-            self.carry_out_client(self.clients[index].id(), out);
         }
     }
 

@@ -232,6 +232,9 @@ injected_bugs! {
     StopRecordIgnored: OldDisks, "stop-record-ignored",
         "A server ignores how long its log was at its graceful shutdown, so it takes a damaged end of the log for an interrupted write, and votes.",
         "Flotilla 0.10.0; Alagappan and others, Protocol-Aware Recovery, FAST 2018";
+    CounterLosesExpiry: Cache, "counter-loses-expiry",
+        "INCR removes the expiry of its key on every server alike, so a rate limit is never reset.",
+        "Redis documentation, EXPIRE: a command that alters a value leaves its timeout untouched";
 }
 
 // Each bug needs one bit of `Mutants::switched_on`.
@@ -351,6 +354,18 @@ impl Mutants {
     #[inline]
     pub fn is_on(&self, _bug: InjectedBug) -> bool {
         false
+    }
+
+    /// Returns only the bugs inside the functions of Redis commands. Whatever runs those functions
+    /// has them, even a check.
+    #[must_use]
+    pub fn of_commands(self) -> Mutants {
+        let mut mutants = Mutants::default();
+        let bug = InjectedBug::CounterLosesExpiry;
+        if self.is_on(bug) {
+            mutants.switch_on(bug).expect("it is on already");
+        }
+        mutants
     }
 
     /// Returns the injected bugs that are on.

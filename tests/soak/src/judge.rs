@@ -88,10 +88,10 @@ pub fn longest_silence(notes: &[Noted], begin: Instant, end: Instant) -> Duratio
 #[cfg(test)]
 mod tests {
     use super::{Verdict, judge, longest_silence};
-    use crate::load::{Noted, What};
+    use crate::load::{Noted, What, command};
     use flotilla_cache::Answer;
     use flotilla_replica::ClientId;
-    use flotilla_sim::{Answered, Operation, OperationResult, ReadPath};
+    use flotilla_sim::{Answered, Operation, OperationResult};
     use flotilla_types::{Duration, Instant};
     use std::sync::Arc;
 
@@ -107,37 +107,30 @@ mod tests {
             invoked_at: from,
             answered_at: to,
             result,
+            staleness: None,
         };
         let got = What::Got(answered.into());
         [(from, asked), (to, got)].map(|(at, what)| Noted { at, client, what })
     }
 
     fn set(at: u64) -> [Noted; 2] {
-        let key = "k".into();
-        let value = "v".into();
-        let ttl = None;
-        let answer = Answer::Written { version: 0 };
-        let written = OperationResult::Applied { index: 0, answer };
-        call(at, at + 1, Operation::Put { key, value, ttl }, written)
+        call(at, at + 1, command("SET k v"), replied("+OK\r\n"))
     }
 
-    fn get(at: u64, value: Option<&'static str>) -> [Noted; 2] {
-        let key = "k".into();
-        let node = None;
-        let path = ReadPath::Log;
-        let found = OperationResult::Found {
-            value: value.map(Into::into),
-            index: 0,
-            staleness: None,
-        };
-        call(at, at + 1, Operation::Get { key, node, path }, found)
+    fn get(at: u64, reply: &'static str) -> [Noted; 2] {
+        call(at, at + 1, command("GET k"), replied(reply))
+    }
+
+    fn replied(reply: &'static str) -> OperationResult {
+        let answer = Answer::Reply(reply.into());
+        OperationResult::Applied { index: 0, answer }
     }
 
     #[test]
     fn a_lost_write_is_a_contradiction() {
-        let kept = judge(&[set(1), get(3, Some("v"))].concat());
+        let kept = judge(&[set(1), get(3, "$1\r\nv\r\n")].concat());
         assert_eq!((kept.answers, kept.contradiction), (2, None));
-        let lost = judge(&[set(1), get(3, None)].concat());
+        let lost = judge(&[set(1), get(3, "$-1\r\n")].concat());
         assert!(lost.contradiction.is_some());
         assert!(lost.ensure_linearizable().is_err());
     }

@@ -6,7 +6,7 @@
 
 use crate::client::{Client, Reply};
 use crate::cluster::PATIENCE;
-use flotilla_cache::{Answer, Found, VersionedValue};
+use flotilla_cache::Answer;
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, OperationResult, ReadPath};
 use flotilla_types::{Instant, Rng};
@@ -164,10 +164,19 @@ impl Load {
     }
 }
 
-fn get(key: String) -> Operation {
-    let node = None;
-    let path = ReadPath::Log;
-    Operation::Get { key, node, path }
+/// Creates a command whose words have no spaces. A read counts as one through the log, because its
+/// reply doesn't tell the checker at which index it has read.
+pub(crate) fn command(line: &str) -> Operation {
+    Operation::Redis {
+        command: line.into(),
+        database: 0,
+        node: None,
+        path: ReadPath::Log,
+    }
+}
+
+fn get(key: &str) -> Operation {
+    command(&format!("GET {key}"))
 }
 
 impl Worker {
@@ -178,23 +187,17 @@ impl Worker {
     fn request_any(&mut self) {
         let pair = self.rng.below(PAIRS);
         let [a, b] = ["a", "b"].map(|side| format!("{}:pair:{pair}:{side}", self.name));
-        let put = |key| Operation::Put {
-            key,
-            value: self.new_value(),
-            ttl: None,
+        let value = self.new_value();
+        let set = |key: &str| command(&format!("SET {key} {value}"));
+        let operation = match self.rng.below(23) {
+            0 => command(&format!("MSET {a} {value} {b} {value}")),
+            1 => Operation::Batch {
+                operations: vec![get(&a), set(&b), get(&b)],
+            },
+            2 => return self.watch_and_write(&a, set(&a)),
+            _ => self.draw(),
         };
-        let put_a = put(a.clone());
-        let put_b = put(b.clone());
-        let operations = match self.rng.below(23) {
-            0 => vec![put_a, put_b],
-            1 => vec![get(a), put_b, get(b)],
-            2 => return self.watch_and_write(a, put_a),
-            _ => {
-                let operation = self.draw();
-                return self.request(operation);
-            }
-        };
-        self.request(Operation::Batch { operations });
+        self.request(operation);
     }
 
     fn new_value(&self) -> String {
@@ -203,10 +206,10 @@ impl Worker {
 
     /// Reads a key under WATCH, and writes it in a transaction. If EXEC succeeds, the key still had
     /// the value that was read, so the history gets a batch of that read and the write.
-    fn watch_and_write(&mut self, key: String, write: Operation) {
+    fn watch_and_write(&mut self, key: &str, write: Operation) {
         let mut ask =
             |words: [&str; 2]| self.connection().and_then(|client| client.ask(&words)).ok();
-        let read = match (ask(["WATCH", &key]), ask(["GET", &key])) {
+        let read = match (ask(["WATCH", key]), ask(["GET", key])) {
             (Some(Reply::Status(_)), Some(read @ (Reply::Bulk(_) | Reply::Nil))) => read,
             _ => return self.leave_server(),
         };
@@ -230,32 +233,19 @@ impl Worker {
         let key = format!("{}:text:{index}", self.name);
         let value = self.new_value();
 
-        match kind {
+        command(&match kind {
             0..10 => {
                 self.own_keys += 1;
-                let key = self.own_key(self.own_keys);
-                let ttl = None;
-                Operation::Put { key, value, ttl }
+                format!("SET {} {value}", self.own_key(self.own_keys))
             }
-            10 | 11 => Operation::Increment {
-                key: number,
-                add: 1,
-            },
-            12 => get(number),
-            13 => Operation::Delete { key },
-            14 => Operation::CompareAndSwap {
-                key,
-                expected: None,
-                value,
-                ttl: None,
-            },
-            15 => Operation::Append { key, value },
-            16 => {
-                let ttl = None;
-                Operation::Put { key, value, ttl }
-            }
-            _ => get(key),
-        }
+            10 | 11 => format!("INCR {number}"),
+            12 => format!("GET {number}"),
+            13 => format!("DEL {key}"),
+            14 => format!("SET {key} {value} NX"),
+            15 => format!("APPEND {key} {value}"),
+            16 => format!("SET {key} {value}"),
+            _ => format!("GET {key}"),
+        })
     }
 
     fn note(&mut self, at: Instant, what: What) {
@@ -309,6 +299,7 @@ impl Worker {
             invoked_at,
             answered_at,
             result,
+            staleness: None,
         };
         self.note(answered_at, What::Got(answered.into()));
     }
@@ -333,7 +324,7 @@ impl Worker {
         for keys in keys.chunks(PIPELINE) {
             let mut pending = Vec::new();
             for key in keys {
-                let operation = get(key.clone());
+                let operation = get(key);
                 let at = self.clock.now();
                 self.note(at, What::Asked(operation.clone().into()));
                 client.send(&["GET", key]).expect("the cluster is whole");
@@ -357,17 +348,12 @@ fn last_reply(client: &mut Client, commands: &[Vec<String>]) -> io::Result<Reply
         .try_fold(Reply::Nil, |_, _| client.receive())
 }
 
-/// Translates an operation into Redis commands. A batch of writes is an MSET, and any other batch a
-/// transaction.
+/// Lists the commands to send for an operation.
 fn commands(operation: &Operation) -> Vec<Vec<String>> {
-    let Operation::Batch { operations } = operation else {
-        return vec![words(operation)];
-    };
-    if !operations.iter().all(Operation::writes) {
-        return transaction(operations);
+    match operation {
+        Operation::Batch { operations } => transaction(operations),
+        one => vec![words(one)],
     }
-    let pairs = operations.iter().flat_map(|put| words(put).split_off(1));
-    vec![["MSET".into()].into_iter().chain(pairs).collect()]
 }
 
 fn transaction(operations: &[Operation]) -> Vec<Vec<String>> {
@@ -379,88 +365,47 @@ fn transaction(operations: &[Operation]) -> Vec<Vec<String>> {
         .collect()
 }
 
-/// The operation as a command of Redis.
 fn words(operation: &Operation) -> Vec<String> {
-    let words: Vec<&str> = match operation {
-        Operation::Put { key, value, .. } => vec!["SET", key, value],
-        Operation::CompareAndSwap { key, value, .. } => vec!["SET", key, value, "NX"],
-        Operation::Get { key, .. } => vec!["GET", key],
-        Operation::Increment { key, .. } => vec!["INCR", key],
-        Operation::Append { key, value } => vec!["APPEND", key, value],
-        Operation::Delete { key } => vec!["DEL", key],
-        other => unreachable!("no client draws {other:?}"),
+    let Operation::Redis { command, .. } = operation else {
+        unreachable!("no client draws {operation:?}");
     };
-    words.into_iter().map(str::to_owned).collect()
+    command.split(' ').map(str::to_owned).collect()
 }
 
-/// Translates a reply into a result for the checker. Redis replies have no versions, which version
-/// 0 stands for.
+/// Converts a reply into a result for the checker. `None` stands for a lost connection.
 fn result(operation: &Operation, reply: Option<Reply>) -> OperationResult {
-    let version = 0;
+    let given_up = |may_have_been_applied| OperationResult::GivenUp {
+        may_have_been_applied,
+    };
     let answer = match (operation, reply) {
-        (Operation::Get { .. }, Some(Reply::Bulk(value))) => return found(Some(value)),
-        (Operation::Get { .. }, Some(Reply::Nil)) => return found(None),
-        (Operation::CompareAndSwap { .. }, Some(Reply::Nil)) => Answer::NotSwapped {
-            current: Some(version),
-        },
-        (Operation::Increment { .. }, Some(Reply::Integer(value))) => {
-            Answer::Counted { value, version }
-        }
-        (Operation::Append { .. }, Some(Reply::Integer(bytes))) => Answer::Appended {
-            bytes: bytes as u64,
-            version,
-        },
-        (Operation::Delete { .. }, Some(Reply::Integer(count))) => {
-            Answer::Deleted { existed: count > 0 }
-        }
-        // A watched key has changed.
-        (Operation::Batch { .. }, Some(Reply::Nil)) => {
-            return OperationResult::GivenUp {
-                may_have_been_applied: false,
-            };
-        }
-        (Operation::Batch { operations }, Some(Reply::Status(_))) => {
-            Answer::Batch(vec![Answer::Written { version }; operations.len()])
-        }
-        (Operation::Batch { .. }, Some(Reply::Array(replies))) => {
-            Answer::Batch(replies.into_iter().map(answer_in_batch).collect())
-        }
-        (_, Some(Reply::Status(status))) if status == "OK" => Answer::Written { version },
+        (_, None) => return given_up(true),
         // Both errors count as an unknown outcome, because release 0.1.0 says CLUSTERDOWN for both.
         (_, Some(Reply::Error(error)))
-            if !error.starts_with("CLUSTERDOWN") && !error.starts_with("UNCERTAIN") =>
+            if error.starts_with("CLUSTERDOWN") || error.starts_with("UNCERTAIN") =>
         {
-            panic!("{operation:?} got {error}")
+            return given_up(true);
         }
-        (_, None | Some(Reply::Error(_))) => {
-            return OperationResult::GivenUp {
-                may_have_been_applied: true,
-            };
+        // A watched key has changed.
+        (Operation::Batch { .. }, Some(Reply::Nil)) => return given_up(false),
+        (Operation::Batch { .. }, Some(Reply::Array(replies))) => {
+            let answers = replies.into_iter().map(|reply| answer(operation, reply));
+            Answer::Batch(answers.collect())
         }
-        (_, Some(other)) => panic!("{operation:?} got {other:?}"),
+        (_, Some(reply)) => answer(operation, reply),
     };
     OperationResult::Applied { index: 0, answer }
 }
 
-fn answer_in_batch(reply: Reply) -> Answer {
-    let version = 0;
-    let expires = None;
-    match reply {
-        Reply::Bulk(value) => Answer::Found(Found::Value(Some(VersionedValue {
-            value,
-            version,
-            expires,
-        }))),
-        Reply::Nil => Answer::Found(Found::Value(None)),
-        Reply::Status(_) => Answer::Written { version },
-        other => panic!("a transaction got {other:?}"),
-    }
-}
-
-fn found(value: Option<bytes::Bytes>) -> OperationResult {
-    OperationResult::Found {
-        value,
-        index: 0,
-        staleness: None,
-    }
+/// Encodes a reply again, as the server has sent it.
+fn answer(operation: &Operation, reply: Reply) -> Answer {
+    Answer::Reply(match reply {
+        Reply::Status(status) => format!("+{status}\r\n").into(),
+        Reply::Integer(number) => format!(":{number}\r\n").into(),
+        Reply::Nil => "$-1\r\n".into(),
+        Reply::Bulk(value) => {
+            let header = format!("${}\r\n", value.len());
+            [header.as_bytes(), &value, b"\r\n"].concat().into()
+        }
+        other => panic!("{operation:?} got {other:?}"),
+    })
 }

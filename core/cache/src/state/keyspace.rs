@@ -25,7 +25,7 @@ use crate::{
 };
 use bytes::Bytes;
 use core::cell::{Cell, RefCell};
-use flotilla_types::{CalendarTime, Index, Level, LogTime, StableHash};
+use flotilla_types::{CalendarTime, Index, InjectedBug, Level, LogTime, Mutants, StableHash};
 
 /// The most work of a command, a transaction or a script. A unit is about one instruction of Lua,
 /// or 10 ns. It is the default of [`AddedConfig::work_units`]. Charges change only with the level.
@@ -71,6 +71,9 @@ pub struct Keyspace<'a> {
     refusal: Cell<Option<Refusal>>,
     /// Set during [`Keyspace::with_read_keys`].
     read_keys: Option<ReadKeys>,
+    /// The injected bugs that are on, and one that has acted.
+    pub(crate) mutants: Mutants,
+    pub(crate) bug: Option<InjectedBug>,
     /// Whether a script is calling the present command.
     pub is_in_script: bool,
     /// Whether the present command's reply is in RESP3. The interpreter sets it.
@@ -125,6 +128,8 @@ impl<'a> Keyspace<'a> {
             compiled: Compiled::default(),
             refusal: Cell::new(None),
             read_keys: None,
+            mutants: Mutants::default(),
+            bug: None,
             is_in_script: false,
             resp3: Cell::new(false),
         }
@@ -569,8 +574,10 @@ impl State {
         keyspace.charge(LOOKUP_WORK)?;
         keyspace.compiled = core::mem::take(&mut applying.compiled);
         keyspace.when_full = applying.when_full;
+        keyspace.mutants = applying.mutants;
 
         let reply = interpreter(&mut keyspace, command);
+        applying.bug = applying.bug.or(keyspace.bug);
         applying.compiled = keyspace.compiled;
         let when_full = keyspace.when_full;
         applying.work = applying.work_limit - keyspace.work_left.get();

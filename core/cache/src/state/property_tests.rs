@@ -5,10 +5,9 @@ use super::super::{
     Victim,
 };
 use super::Output;
-use crate::naive::{Incomparable, NaiveCache};
+use crate::naive::{Incomparable, NaiveCache, Reported};
 use crate::{
     Answer, Apply, CachedKey, Condition, Expiry, Query, ReadCount, Sequence, SessionId, TimeToLive,
-    VersionedValue,
 };
 use bytes::Bytes;
 use flotilla_types::{Duration, Index, LogTime};
@@ -176,15 +175,30 @@ fn policy() -> impl Strategy<Value = PolicyKind> {
     prop::sample::select(PolicyKind::ALL.to_vec())
 }
 
-/// Checks that clients find the same keys and values in both caches.
+/// Lets the naive cache follow the real one.
+fn follow(
+    naive: &mut NaiveCache,
+    index: u64,
+    stamped: &StampedCommand,
+    applied: &crate::Applied,
+) -> Result<Answer, Incomparable> {
+    let reported = Reported {
+        removed: &applied.removed,
+        answer: Some(&applied.answer),
+    };
+    naive.apply(index, stamped, reported, &mut |_, _, _| {
+        unreachable!("no Redis command is drawn")
+    })
+}
+
+/// Checks that clients find the same keys and values in both caches, as far as the naive one knows
+/// them.
 fn same(cache: &Cache, naive: &NaiveCache) -> Result<(), TestCaseError> {
-    let live = |key: &[u8]| cache.get(key).map(CachedKey::versioned);
-    let keys = cache.iter().filter_map(|(_, cached)| {
-        Some((Bytes::copy_from_slice(cached.key()), live(cached.key())?))
-    });
-    let keys: Vec<(Bytes, VersionedValue)> = keys.collect();
-    let known: Vec<(Bytes, VersionedValue)> = naive.keys().clone().into_iter().collect();
-    prop_assert_eq!(keys, known);
+    for key in ["a", "ab", "b", "ba", "c"].map(str::as_bytes) {
+        if let Some(known) = naive.known(key) {
+            prop_assert_eq!(cache.get(key).map(CachedKey::versioned), known.cloned());
+        }
+    }
     prop_assert!(
         cache.bytes() >= naive.bytes(),
         "what has expired may still be cached"
@@ -206,8 +220,9 @@ proptest! {
                 let request = (apply.session, apply.sequence);
                 prop_assert!(executed.insert(request), "{request:?} is executed twice");
             }
-            let answer = naive.apply(index, stamped, &applied.removed);
+            let answer = follow(&mut naive, index, stamped, &applied);
             prop_assert_eq!(Ok(applied.answer), answer);
+            prop_assert!(naive.knows_all_keys());
             same(&cache, &naive)?;
         }
     }
@@ -224,10 +239,7 @@ proptest! {
             let applied = cache.apply(Index(index), stamped);
             cache.check_invariants();
             prop_assert!(cache.bytes() <= capacity, "{} of {capacity}", cache.bytes());
-            let answer = naive.apply(index, stamped, &applied.removed);
-            if answer == Err(Incomparable::Unknown) {
-                break;
-            }
+            let answer = follow(&mut naive, index, stamped, &applied);
             prop_assert_eq!(Ok(applied.answer), answer);
             same(&cache, &naive)?;
         }

@@ -336,6 +336,9 @@ impl Coverage {
                     }
                 }
                 Answer::NotSwapped { .. } => self.count_one(CoverageMark::OperationFailed),
+                Answer::Reply(reply) if reply.starts_with(b"-OOM") => {
+                    self.count_one(CoverageMark::OutOfMemory)
+                }
                 Answer::Reply(_) => self.count_one(CoverageMark::RedisReply),
                 _ => {}
             },
@@ -343,9 +346,7 @@ impl Coverage {
                 self.count_one(CoverageMark::OutOfMemory)
             }
             OperationResult::Refused(_) => self.count_one(CoverageMark::OperationFailed),
-            OperationResult::Found { .. }
-            | OperationResult::FoundMany { .. }
-            | OperationResult::Listed { .. } => {}
+            OperationResult::Listed { .. } => {}
         }
     }
 

@@ -281,7 +281,11 @@ impl ModeChecks {
         if let Some(applications) = &mut self.applications {
             applications.observe_servers(world, step);
             let is_served = |client| applications::is_served(world, client);
-            if let Err(wrong) = applications.observe(step.time, step.traffic(), is_served) {
+            let pool = world.scenario().clients.pool();
+            let traffic = step
+                .traffic()
+                .filter(|event| !pool.contains(&event.connection));
+            if let Err(wrong) = applications.observe(step.time, traffic, is_served) {
                 return Some(wrong);
             }
             if let Err(wrong) = applications.check_timeouts(world) {

@@ -1,11 +1,14 @@
 //! Checks that clients use the answers that they get, and give up only at their deadline. A client
 //! that loses answers repeats its requests, which looks like a bad network.
+//!
+//! One answer may end several operations of a server's connections, or none. So of a server, this
+//! checks only that it doesn't repeat a request after its answer has arrived.
 
 use flotilla_cache::{Answer, Refusal};
 use flotilla_replica::{ClientId, Outcome, Response};
 use flotilla_sim::{
-    Address, Answered, Client, ClientEvent, OperationResult, Payload, Place, SimEvent,
-    SimEventKind, Step, World,
+    Address, Answered, ClientEvent, OperationResult, Payload, Place, SimEvent, SimEventKind, Step,
+    World,
 };
 use flotilla_types::{NumberMap, SmallMap};
 
@@ -17,6 +20,8 @@ pub(super) struct ClientReplies {
     /// Messages in flight that answer a request for good.
     in_flight: NumberMap<Request>,
     clients: SmallMap<ClientId, Received>,
+    /// The newest requests of each client with connections whose answers have arrived.
+    forwarded: SmallMap<ClientId, NumberMap<()>>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -38,10 +43,8 @@ const REMEMBERED: usize = 256;
 impl ClientReplies {
     /// Returns how many answers were compared, and what is wrong.
     pub(super) fn observe(&mut self, world: &World, step: &Step) -> (u64, Option<String>) {
-        // Skip runs in which clients go through a server, because one answer may then end several
-        // operations or none.
-        let has_connected = |client: &Client| world.has_connected(client.id());
-        if world.scenario().clients.connections > 0 || world.clients().iter().any(has_connected) {
+        // A recording shows the requests that servers got, and not what their clients did.
+        if world.is_replay() {
             return (0, None);
         }
 
@@ -65,6 +68,12 @@ impl ClientReplies {
                         self.in_flight.insert(message.0, response.id);
                     }
                 }
+                (Place::Client(client), SimEventKind::Sent { message, .. }) => {
+                    let sent = world.network().get(*message).map(|sent| &sent.payload);
+                    if let Some(Payload::Request(request)) = sent {
+                        wrong = wrong.or(self.repeated(*client, request.id));
+                    }
+                }
                 (_, SimEventKind::MessageDuplicated { message, copy, .. }) => {
                     if let Some(request) = self.in_flight.get(message.0).copied() {
                         self.in_flight.insert(copy.0, request);
@@ -77,6 +86,7 @@ impl ClientReplies {
                     let request = self.in_flight.remove(message.0);
                     arrived = request.map(|request| (*client, request));
                 }
+                (Place::Client(client), _) if world.has_connected(*client) => {}
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
                     wrong = wrong.or(given_up_early(world, *client, answered));
                     wrong = wrong.or(forgotten(*client, answered));
@@ -93,6 +103,15 @@ impl ClientReplies {
         let Some((client, request)) = arrived else {
             return (0, wrong);
         };
+        if world.has_connected(client) {
+            let answered = self.forwarded.get_or_default(client);
+            answered.insert(request, ());
+            if answered.len() > REMEMBERED {
+                answered.pop_first();
+            }
+            return (1, wrong);
+        }
+
         let received = self.received(client);
         let is_first =
             request > received.forgotten && received.answered.insert(request, ()).is_none();
@@ -122,6 +141,14 @@ impl ClientReplies {
         (1, wrong)
     }
 
+    /// Reports a request of a client with connections that is sent although its answer has arrived.
+    fn repeated(&self, client: ClientId, request: Request) -> Option<String> {
+        self.forwarded.get(&client)?.get(request)?;
+        Some(format!(
+            "{client} repeats its request {request}, although the answer has arrived"
+        ))
+    }
+
     fn received(&mut self, client: ClientId) -> &mut Received {
         self.clients.get_or_insert_with(client, Received::default)
     }
@@ -130,6 +157,8 @@ impl ClientReplies {
 /// Whether the client needs no other answer to this request. Requests about sessions don't count.
 fn is_final(response: &Response) -> bool {
     match &response.outcome {
+        // A server repeats such a write if an earlier copy may have been applied.
+        Outcome::Refused(Refusal::Level { .. }) => false,
         Outcome::Read { .. } | Outcome::Refused(_) => true,
         Outcome::Applied { answer, .. } => !matches!(
             answer,
@@ -225,6 +254,22 @@ mod tests {
             step.events.retain(|event| !is_answer(&event.kind));
         });
         assert!(wrong[0].starts_with("c1 ignores the answer"), "{wrong:?}");
+    }
+
+    #[test]
+    fn a_server_that_repeats_an_answered_request_fails() {
+        let mut scenario = Scenario::parse(WRITES).expect("well-formed");
+        scenario.clients.connections = 1;
+        let mut world = World::new(Arc::new(scenario));
+        let mut replies = ClientReplies::default();
+        while let Some(step) = world.step().filter(|step| step.time.0 < 4_000_000) {
+            assert_eq!(replies.observe(&world, &step).1, None);
+        }
+
+        let (client, answered) = replies.forwarded.first().expect("c1 has a connection");
+        let (request, ()) = answered.first().expect("it has answers");
+        assert!(replies.repeated(*client, request).is_some());
+        assert_eq!(replies.repeated(*client, request + 100), None);
     }
 
     #[test]

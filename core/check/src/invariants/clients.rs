@@ -34,25 +34,10 @@ impl Checker {
         &mut self,
         client: ClientId,
         acknowledged_before: Index,
-        Answered {
-            operation, result, ..
-        }: &Answered,
+        answered: &Answered,
         failures: &mut Failures,
     ) {
-        // The reply to a Redis command names no version, so the request tells a read from a write:
-        // only a read has a `path`.
-        let replied = match result {
-            OperationResult::Applied {
-                index,
-                answer: Answer::Reply(_),
-            } => Some(Index(*index)),
-            _ => None,
-        };
-        let path = replied.and_then(|_| operation.read()).map(|(_, path)| path);
-        let is_fresh_read = path.is_some_and(|path| path != ReadPath::Stale);
-        let redis_read_at = if is_fresh_read { replied } else { None };
-
-        if let Some(index) = read_at(result).or(redis_read_at) {
+        if let Some(index) = read_at(answered) {
             if acknowledged_before > Index::ZERO {
                 self.count(Check::FreshReads);
             }
@@ -67,10 +52,11 @@ impl Checker {
 
         // Record an acknowledged write. For a repeated batch, `index` is that of the repetition,
         // which must be committed too.
-        if let OperationResult::Applied { index, answer } = result
+        let is_write = answered.operation.read().is_none();
+        if let OperationResult::Applied { index, answer } = &answered.result
             && (answer.version().is_some()
                 || matches!(answer, Answer::Batch(_))
-                || (replied.is_some() && path.is_none()))
+                || (matches!(answer, Answer::Reply(_)) && is_write))
         {
             self.on_acknowledged(Index(*index), failures);
             self.acknowledged = self.acknowledged.max(Index(*index));
@@ -154,7 +140,7 @@ pub(super) fn answer(step: &Step) -> Option<(NodeId, u64)> {
 }
 
 /// What a server has answered in this step for the entry at `index`.
-pub(super) fn sent_answer<'w>(world: &'w World, step: &Step, index: Index) -> Option<&'w Answer> {
+pub(crate) fn sent_answer<'w>(world: &'w World, step: &Step, index: Index) -> Option<&'w Answer> {
     step.events.iter().find_map(|event| {
         let SimEventKind::Sent { message, .. } = event.kind else {
             return None;
@@ -170,23 +156,13 @@ pub(super) fn sent_answer<'w>(world: &'w World, step: &Step, index: Index) -> Op
 }
 
 /// The index of the state that a linearizable read saw.
-pub(crate) fn read_at(result: &OperationResult) -> Option<Index> {
-    match result {
-        OperationResult::Found {
-            index,
-            staleness: None,
-            ..
+pub(crate) fn read_at(answered: &Answered) -> Option<Index> {
+    let (_, path) = answered.operation.read()?;
+    match answered.result {
+        _ if path == ReadPath::Stale => None,
+        OperationResult::Applied { index, .. } | OperationResult::Listed { index, .. } => {
+            Some(Index(index))
         }
-        | OperationResult::FoundMany {
-            index,
-            staleness: None,
-            ..
-        }
-        | OperationResult::Listed {
-            index,
-            staleness: None,
-            ..
-        } => Some(Index(*index)),
-        _ => None,
+        OperationResult::Refused(_) | OperationResult::GivenUp { .. } => None,
     }
 }

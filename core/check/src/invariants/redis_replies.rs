@@ -2,6 +2,10 @@
 //! log is then the order that makes them linearizable, provided that no command is answered from an
 //! older entry than a reply that arrived before it was sent.
 //!
+//! The single cache costs as much as another server, and the linearizability search judges the
+//! commands that verbs such as `put` stand for. So this check begins only when a scenario sends a
+//! command of its own.
+//!
 //! It checks the cluster's answers. The checks of applications cover what a connection then sends
 //! to its client.
 //!
@@ -19,30 +23,25 @@ mod tests;
 
 use crate::linearizability::{Contradiction, Record};
 use contradiction::Wrong;
-use flotilla_cache::{Answer, Refusal};
+use flotilla_cache::Answer;
 use flotilla_replica::ClientId;
 use flotilla_sim::{
-    Answered, ClientEvent, Operation, OperationResult, Place, ReadPath, SimEventKind, Step, World,
+    Action, Answered, Cause, ClientEvent, Operation, OperationResult, Place, ReadPath,
+    SimEventKind, Step, World,
 };
-use flotilla_types::{Duration, Fingerprint, Index, Instant, SmallMap};
+use flotilla_types::{Index, Instant, SmallMap};
 use single_cache::SingleCache;
 use std::sync::Arc;
-
-/// How long after its refusal a command may be repeated. No request waits longer.
-const REPEATED_WITHIN: Duration = Duration::secs(30);
 
 /// The state of this check. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Replies {
-    /// The reference cache, which is created at the first Redis command.
+    has_begun: bool,
+    /// The reference cache, which is created at the first Redis command after that.
     single: Option<SingleCache>,
     /// The commands without a reply, by client and time of sending: what had happened before the
     /// first of them, and how many there are.
     open: SmallMap<(ClientId, Instant), (SendState, u32)>,
-    /// The commands that a full session has turned away, by client and digest. Their server sends
-    /// them again with the same sequence number, so an earlier copy may still be the one that is
-    /// applied. Each has the time of its refusal.
-    turned_away: SmallMap<(ClientId, u64), (Instant, SendState)>,
     newest: Option<IndexedReply>,
 }
 
@@ -89,11 +88,18 @@ fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
     }
 }
 
-fn is_turned_away(answered: &Answered) -> bool {
-    matches!(
-        answered.result,
-        OperationResult::Refused(Refusal::AnswersTooLarge { .. } | Refusal::WindowExceeded { .. })
-    )
+/// Tells whether the check is needed from this step on. After a recording, the search judges nothing.
+fn begins(step: &Step) -> bool {
+    let takes_over =
+        || (step.events.iter()).any(|event| event.kind == SimEventKind::SimulationBegins);
+    match &step.cause {
+        Cause::Action(action) => match &**action {
+            Action::Ask { operation, .. } if is_command(operation) => true,
+            Action::Send { .. } | Action::RunApplication { .. } => true,
+            _ => takes_over(),
+        },
+        _ => takes_over(),
+    }
 }
 
 impl Replies {
@@ -101,17 +107,13 @@ impl Replies {
     pub(crate) fn observe(&mut self, world: &World, step: &Step, record: &Record) -> Compared {
         let mut compared = Compared::default();
         // A recording may lack entries and servers, and shows commands without their protocol.
-        if world.is_replay() {
+        self.has_begun = self.has_begun || begins(step);
+        if world.is_replay() || !self.has_begun {
             return compared;
         }
-        self.turned_away
-            .retain(|_, (at, _)| step.time.since(*at) < REPEATED_WITHIN);
         if let Some(single) = &mut self.single {
-            single.follow(world, || {
-                let open = self.open.values().map(|(at_send, _)| at_send);
-                let all = open.chain(self.turned_away.values().map(|(_, at_send)| at_send));
-                all.map(|at_send| at_send.applied).min()
-            });
+            let open = || self.open.values().map(|(at_send, _)| at_send.applied);
+            single.follow(world, || open().min());
         }
 
         for event in &step.events {
@@ -119,18 +121,12 @@ impl Replies {
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(operation)))
                     if is_command(operation) =>
                 {
-                    self.begin(world, (client, step.time), operation);
+                    self.begin(world, (client, step.time));
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered)))
                     if is_command(&answered.operation) =>
                 {
                     let at_send = self.end((client, answered.invoked_at));
-                    if let Some(at_send) = at_send.as_ref().filter(|_| is_turned_away(answered)) {
-                        let command = (client, Fingerprint::of(&answered.operation));
-                        self.turned_away
-                            .insert(command, (step.time, at_send.clone()));
-                    }
-
                     let is_bound = |index| world.is_snapshot_reply_index(client, index);
                     let Some(verdict) =
                         at_send.and_then(|at_send| self.judge(answered, at_send, is_bound))
@@ -141,7 +137,10 @@ impl Replies {
                     if let Err(wrong) = verdict {
                         compared.contradiction = Some(wrong.explain(client, answered, record));
                         // Start over, or one lost write would make all later replies wrong.
-                        *self = Replies::default();
+                        *self = Replies {
+                            has_begun: true,
+                            ..Replies::default()
+                        };
                         break;
                     }
                 }
@@ -151,24 +150,14 @@ impl Replies {
         compared
     }
 
-    fn begin(&mut self, world: &World, command: (ClientId, Instant), operation: &Operation) {
+    fn begin(&mut self, world: &World, command: (ClientId, Instant)) {
         let single = self.single.get_or_insert_with(|| SingleCache::of(world));
         let at_send = SendState {
             applied: single.applied(),
             newest: self.newest.clone(),
         };
-        let (at_send, open_count) = self.open.get_or_insert_with(command, || (at_send, 0));
+        let (_, open_count) = self.open.get_or_insert_with(command, || (at_send, 0));
         *open_count += 1;
-
-        // A repeated command counts from its first attempt.
-        if !self.turned_away.is_empty()
-            && let Some((_, first)) = self
-                .turned_away
-                .remove(&(command.0, Fingerprint::of(operation)))
-            && first.applied < at_send.applied
-        {
-            *at_send = first;
-        }
     }
 
     fn end(&mut self, command: (ClientId, Instant)) -> Option<SendState> {

@@ -1,9 +1,9 @@
 //! Operations of clients, from invocation to answer.
 
-use bytes::Bytes;
-use flotilla_cache::{Answer, Description, Found, Refusal, VersionedValue};
+use crate::string_commands::{KeyCommand, Reply, StringCommand};
+use flotilla_cache::{Answer, Description, Found, Refusal};
 use flotilla_replica::ClientId;
-use flotilla_sim::{Answered, Operation, OperationResult, ReadPath};
+use flotilla_sim::{Answered, Operation, OperationResult};
 use flotilla_types::{Instant, SmallSet};
 use std::sync::Arc;
 
@@ -31,6 +31,8 @@ pub enum Outcome {
         answered: Arc<Answered>,
         /// The time since which the answering server has led; `None` if it may not lead.
         led_since: Option<Instant>,
+        /// Where it took effect, if that is known.
+        place: Option<LogPlace>,
     },
     /// The client will never know: the operation may take effect at any time, or never.
     Unknown,
@@ -45,43 +47,41 @@ pub struct Sent {
     pub led_since: Option<Instant>,
 }
 
-/// The log index at which an operation took effect, from its answer.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum EffectIndex {
-    /// The operation is the write at this index.
-    Wrote(u64),
-    /// The operation read the state after this index, or is one of several writes at it.
-    Read(u64),
+/// The place in the log at which an operation took effect.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
+pub struct LogPlace {
+    pub(super) index: u64,
+    /// Its position among the operations of that entry, or `AFTER_ENTRY`.
+    position: usize,
 }
 
-impl EffectIndex {
-    pub(super) fn index(self) -> u64 {
-        match self {
-            EffectIndex::Wrote(index) | EffectIndex::Read(index) => index,
-        }
+/// The position of a read outside the log, which sees the whole entry.
+const AFTER_ENTRY: usize = usize::MAX;
+
+impl LogPlace {
+    pub(super) fn in_entry(index: u64, position: usize) -> LogPlace {
+        LogPlace { index, position }
     }
 
-    /// Whether it should have taken effect before the entry at `newest`.
-    pub(super) fn is_late(self, newest: u64) -> bool {
-        match self {
-            EffectIndex::Wrote(index) => index <= newest,
-            EffectIndex::Read(index) => index < newest,
-        }
+    pub(super) fn after_entry(index: u64) -> LogPlace {
+        LogPlace::in_entry(index, AFTER_ENTRY)
+    }
+
+    /// Whether it should have taken effect before the operation at `newest`. Only reads outside the
+    /// log can share a place.
+    pub(super) fn is_late(self, newest: LogPlace) -> bool {
+        self < newest || (self == newest && self.position != AFTER_ENTRY)
     }
 }
 
 /// An answer, reduced to what matters here.
 #[derive(Clone, Debug)]
 pub(super) enum Response<'a> {
+    /// The reply to a Redis command.
+    Reply(Reply),
+    /// A `compare_and_swap` has written this version.
     Written(u64),
-    Deleted(bool),
-    Touched(bool),
     NotSwapped(Option<u64>),
-    /// The new number, or the length after an append, and the new version.
-    Counted(i64, u64),
-    NotANumber,
-    Overflow(i64),
-    Values(Vec<Option<Value<'a>>>),
     /// The listed keys, and whether more follow.
     Page(Vec<&'a [u8]>, bool),
     Batch(&'a [Answer]),
@@ -91,19 +91,6 @@ pub(super) enum Response<'a> {
     Described(&'a [Option<Description>]),
     /// An answer that says nothing about any key.
     Nothing,
-}
-
-/// A value that a read returned. `version` is `None` if the answer does not contain it.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Value<'a> {
-    pub(super) value: &'a Bytes,
-    pub(super) version: Option<u64>,
-}
-
-/// Returns `None` for version 0, which no write has. It stands for a version that the client did
-/// not get: the replies of Redis have none.
-pub(super) fn known_version(version: u64) -> Option<u64> {
-    (version > 0).then_some(version)
 }
 
 /// How the checker treats an answer.
@@ -172,113 +159,42 @@ impl Call {
         }
     }
 
-    /// The log index of its effect, if the answer contains it.
-    pub(super) fn effect_index(&self) -> Option<EffectIndex> {
-        let Outcome::Answered { answered, .. } = &self.outcome else {
-            return None;
-        };
-        match &answered.result {
-            OperationResult::Applied { answer, .. } => {
-                let version = answer.version().and_then(known_version);
-                let is_shared = matches!(answer, Answer::Series(_));
-                version.map(if is_shared {
-                    EffectIndex::Read
-                } else {
-                    EffectIndex::Wrote
-                })
-            }
-            // The answer to a repeated request through the log names the index of the repetition,
-            // so the index of a read through the log can't be used.
-            OperationResult::Found { index, .. }
-            | OperationResult::FoundMany { index, .. }
-            | OperationResult::Listed { index, .. }
-                if self.operation.read().map(|(_, path)| path) != Some(ReadPath::Log) =>
-            {
-                Some(EffectIndex::Read(*index))
-            }
-            _ => None,
+    /// Returns where it took effect, if it is answered and that is known.
+    pub(super) fn log_place(&self) -> Option<LogPlace> {
+        match self.outcome {
+            Outcome::Answered { place, .. } => place,
+            Outcome::Open | Outcome::Unknown => None,
         }
     }
 }
 
 impl<'a> Response<'a> {
     fn of(result: &'a OperationResult) -> Response<'a> {
-        let plain = |value: &'a Bytes| Value {
-            value,
-            version: None,
-        };
         match result {
             OperationResult::Applied { answer, .. } => Response::of_answer(answer),
-            OperationResult::Found { value, .. } => {
-                Response::Values(vec![value.as_ref().map(plain)])
-            }
-            OperationResult::FoundMany { values, .. } => Response::Values(
-                values
-                    .iter()
-                    .map(|value| value.as_ref().map(plain))
-                    .collect(),
-            ),
             OperationResult::Listed { keys, more, .. } => {
                 Response::Page(keys.iter().map(|key| &key[..]).collect(), *more)
             }
-            OperationResult::Refused(refusal) => Response::of_refusal(refusal),
-            OperationResult::GivenUp { .. } => Response::Nothing,
+            OperationResult::Refused(_) | OperationResult::GivenUp { .. } => Response::Nothing,
         }
     }
 
     pub(super) fn of_answer(answer: &'a Answer) -> Response<'a> {
-        let versioned = |found: &'a VersionedValue| Value {
-            value: &found.value,
-            version: known_version(found.version),
-        };
         match answer {
+            Answer::Reply(encoded) => match Reply::decode(encoded) {
+                reply if reply.is_refusal() => Response::Nothing,
+                reply => Response::Reply(reply),
+            },
             Answer::Written { version } => Response::Written(*version),
-            Answer::Deleted { existed } => Response::Deleted(*existed),
-            Answer::Touched { existed } => Response::Touched(*existed),
             Answer::NotSwapped { current } => Response::NotSwapped(*current),
-            Answer::Counted { value, version } => Response::Counted(*value, *version),
-            Answer::Appended { bytes, version } => Response::Counted(*bytes as i64, *version),
-            Answer::Found(Found::Value(found)) => {
-                Response::Values(vec![found.as_ref().map(versioned)])
-            }
-            Answer::Found(Found::Values(all)) => Response::Values(
-                all.iter()
-                    .map(|found| found.as_ref().map(versioned))
-                    .collect(),
-            ),
             Answer::Found(Found::Page { keys, more }) => {
                 Response::Page(keys.iter().map(|(key, _)| &key[..]).collect(), *more)
             }
             Answer::Batch(answers) => Response::Batch(answers),
             Answer::BatchNotDone { at, answer } => Response::BatchNotDone(*at as usize, answer),
-            Answer::Refused(refusal) => Response::of_refusal(refusal),
             Answer::AsExpected => Response::AsExpected,
             Answer::Found(Found::Described(all)) => Response::Described(all),
-            // One of several operations in an entry.
-            Answer::Series(parts) => parts.first().map_or(Response::Nothing, Response::of_answer),
-            Answer::Found(
-                Found::Counted { .. }
-                | Found::Scanned { .. }
-                | Found::Expiry(_)
-                | Found::Settings(..)
-                | Found::Replies(_)
-                | Found::Watched(_)
-                | Found::Copies(_),
-            )
-            | Answer::Reply(_)
-            | Answer::SessionOpened(_)
-            | Answer::SessionKept
-            | Answer::SessionClosed
-            | Answer::Advanced
-            | Answer::Evicted { .. }
-            | Answer::Configured => Response::Nothing,
-        }
-    }
-
-    fn of_refusal(refusal: &Refusal) -> Response<'a> {
-        match refusal {
-            Refusal::NotANumber => Response::NotANumber,
-            Refusal::Overflow { value, .. } => Response::Overflow(*value),
+            // No operation that the search judges gets another answer, unless it is refused.
             _ => Response::Nothing,
         }
     }
@@ -293,11 +209,11 @@ pub(super) fn classify(operation: &Operation, result: &OperationResult) -> Answe
         OperationResult::Refused(
             Refusal::SessionExpired { .. } | Refusal::AnswerForgotten { .. },
         ) => true,
-        OperationResult::Refused(Refusal::NotANumber | Refusal::Overflow { .. }) => {
-            return AnswerKind::Conclusive;
-        }
         OperationResult::Refused(_) => false,
-        _ => return AnswerKind::Conclusive,
+        _ => match result.reply().filter(|reply| reply.starts_with(b"-")) {
+            Some(error) if Reply::decode(error).is_refusal() => false,
+            _ => return AnswerKind::Conclusive,
+        },
     };
     if may_have_been_applied && operation.writes() {
         AnswerKind::OutcomeUnknown
@@ -306,72 +222,75 @@ pub(super) fn classify(operation: &Operation, result: &OperationResult) -> Answe
     }
 }
 
-/// The keys that an operation uses: single keys and prefixes.
+/// The keys that an operation uses, as far as the search knows its meaning: single keys and
+/// prefixes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Footprint<'a> {
     pub(super) keys: SmallSet<&'a str>,
     pub(super) prefixes: SmallSet<&'a str>,
 }
 
+/// Which of its keys an operation's footprint has.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Use {
+    Any,
+    Changed,
+    Observed,
+}
+
+impl Use {
+    fn includes(self, step: KeyCommand<'_>) -> bool {
+        match self {
+            Use::Any => true,
+            Use::Changed => step.writes(),
+            Use::Observed => !step.is_blind(),
+        }
+    }
+}
+
 impl<'a> Footprint<'a> {
     pub(super) fn of(operation: &'a Operation) -> Footprint<'a> {
-        let mut footprint = Footprint::default();
-        footprint.add(operation, &|_| true);
-        footprint
+        Footprint::default().with(operation, Use::Any)
     }
 
     /// The keys that it may change.
     pub(super) fn changed(operation: &'a Operation) -> Footprint<'a> {
-        let mut footprint = Footprint::default();
-        footprint.add(operation, &Operation::writes);
-        footprint
+        Footprint::default().with(operation, Use::Changed)
     }
 
     /// The keys whose present state influences its answer or effect.
     pub(super) fn observed(operation: &'a Operation) -> Footprint<'a> {
-        let mut footprint = Footprint::default();
-        footprint.add(operation, &|part| !matches!(part, Operation::Put { .. }));
-        footprint
+        Footprint::default().with(operation, Use::Observed)
     }
 
-    fn add(&mut self, operation: &'a Operation, is_included: &dyn Fn(&Operation) -> bool) {
+    fn with(mut self, operation: &'a Operation, wanted: Use) -> Footprint<'a> {
         match operation {
             Operation::Batch { operations } => {
-                for part in operations {
-                    self.add(part, is_included);
-                }
+                let parts = operations.iter();
+                return parts.fold(self, |footprint, part| footprint.with(part, wanted));
             }
-            one if !is_included(one) => {}
-            Operation::Put { key, .. }
-            | Operation::Delete { key }
-            | Operation::Get { key, .. }
-            | Operation::Touch { key, .. }
-            | Operation::CompareAndSwap { key, .. }
-            | Operation::Increment { key, .. }
-            | Operation::PutWhen { key, .. }
-            | Operation::Expect { key, .. }
-            | Operation::ExpireAt { key, .. }
-            | Operation::Append { key, .. } => {
+            Operation::Redis { .. } => {
+                let steps = StringCommand::of_request(operation).map(StringCommand::steps);
+                let steps = steps.into_iter().flatten();
+                let keys = steps.filter(|(_, step)| wanted.includes(*step));
+                self.keys
+                    .extend(keys.filter_map(|(key, _)| str::from_utf8(key).ok()));
+            }
+            Operation::CompareAndSwap { key, .. } => {
                 self.keys.insert(key);
             }
-            // These operations get no keys, and so are not checked here. The failure search
-            // compares their answers with a naive cache.
-            Operation::GetExpiry { .. }
-            | Operation::Count {}
-            | Operation::Scan { .. }
-            | Operation::SetSetting { .. }
-            | Operation::Redis { .. }
-            | Operation::Other { .. }
-            | Operation::Watch { .. }
-            | Operation::Unchanged { .. }
-            | Operation::RaiseLevel {} => {}
-            Operation::GetMany { of, .. } | Operation::Describe { of } => {
-                self.keys.extend(of.iter().map(String::as_str))
+            _ if wanted == Use::Changed => {}
+            Operation::Expect { key, .. } => {
+                self.keys.insert(key);
             }
+            Operation::Describe { of } => self.keys.extend(of.iter().map(String::as_str)),
             Operation::List { prefix, .. } => {
                 self.prefixes.insert(prefix);
             }
+            // The other verbs are sent as Redis commands, or the naive cache alone judges them.
+            _ => {}
         }
+        self
     }
 
     pub(super) fn join(&mut self, other: &Footprint<'a>) {

@@ -1,11 +1,11 @@
 //! Finds the smallest part of a history that has no linearization.
 
-use super::call::{Call, Footprint, Response};
+use super::call::{Call, Footprint, Outcome, Response};
 use super::model::Environment;
 use super::search::{Budget, Calls, Linearization, Search, SearchResult};
+use crate::string_commands::Reply;
 use bytes::Bytes;
 use core::fmt;
-use flotilla_sim::Operation;
 use flotilla_types::SmallSet;
 use std::sync::Arc;
 
@@ -124,13 +124,14 @@ fn only_value(
     before: &SmallSet<Linearization>,
     environment: Environment,
 ) -> Option<RightAnswer> {
-    let Operation::Get { key, .. } = &*call.operation else {
+    let Outcome::Answered { answered, .. } = &call.outcome else {
         return None;
     };
-    let Some(Response::Values(found)) = call.response() else {
+    let values = answered.values()?;
+    let (Some(key), [found]) = (call.keys().next(), &values[..]) else {
         return None;
     };
-    let found = found.first()?.map(|found| found.value);
+    let found = found.as_ref();
     let value = before.first()?.state.value_of(key)?;
 
     // If the key may have been evicted or have expired, then finding nothing is right too.
@@ -164,11 +165,11 @@ fn why(call: &Call, before: Option<&SmallSet<Linearization>>) -> String {
                 "In every order that explains the other answers, {contained}, but {client} got the answer: {response}."
             )
         }
-        _ => match call.effect_index() {
-            Some(effect_index) => format!(
+        _ => match call.log_place() {
+            Some(place) => format!(
                 "{client} got the answer: {response}. It took effect at log index {}. But in every order that \
                  explains the other answers, an operation that must come before it takes effect later.",
-                effect_index.index()
+                place.index
             ),
             None => format!(
                 "In every order that respects the times of the operations, one of them gets another answer. \
@@ -181,10 +182,12 @@ fn why(call: &Call, before: Option<&SmallSet<Linearization>>) -> String {
 /// Whether a possible content fits the answer of a read.
 fn fits(call: &Call, contents: &SmallSet<String>) -> bool {
     match call.response() {
-        Some(Response::Values(values)) => values.iter().any(|value| {
-            let response = value.map_or(NOTHING.into(), |value| lossy(value.value));
-            contents.contains(&response)
-        }),
+        Some(Response::Reply(Reply::List(items))) => items
+            .iter()
+            .any(|item| contents.contains(&item.to_string())),
+        Some(Response::Reply(found @ (Reply::Bulk(_) | Reply::Nil))) => {
+            contents.contains(&found.to_string())
+        }
         _ => false,
     }
 }
@@ -288,23 +291,14 @@ impl fmt::Display for Response<'_> {
         let lossy = |bytes: &[u8]| String::from_utf8_lossy(bytes).into_owned();
         match self {
             Response::Written(version) => write!(f, "written as version {version}"),
-            Response::Deleted(true) => f.write_str("deleted"),
-            Response::Deleted(false) => f.write_str("it was not there"),
-            Response::Touched(true) => f.write_str("touched"),
-            Response::Touched(false) => f.write_str("there is no such key"),
+            Response::Reply(found @ (Reply::Bulk(_) | Reply::List(_))) => {
+                write!(f, "found {found}")
+            }
+            Response::Reply(Reply::Nil) => f.write_str("found nothing"),
+            Response::Reply(reply) => reply.fmt(f),
             Response::NotSwapped(None) => f.write_str("not written, for it is absent"),
             Response::NotSwapped(Some(version)) => {
                 write!(f, "not written, for it has version {version}")
-            }
-            Response::Counted(value, version) => write!(f, "{value}, as version {version}"),
-            Response::NotANumber => f.write_str("it is not a number"),
-            Response::Overflow(value) => write!(f, "too much to add to {value}"),
-            Response::Values(values) => {
-                let response = values.iter().map(|value| match value {
-                    Some(found) => lossy(found.value),
-                    None => "nothing".into(),
-                });
-                write!(f, "found {}", response.collect::<Vec<_>>().join(", "))
             }
             Response::Page(keys, _) => {
                 let response: Vec<String> = keys.iter().map(|key| lossy(key)).collect();

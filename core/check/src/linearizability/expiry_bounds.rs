@@ -1,32 +1,20 @@
 //! Tells the linearizability check when keys may expire or be evicted, by observing clocks, leaders
-//! and the capacity of caches.
+//! and evictions. The naive cache checks that those were needed.
 
 use super::model::Environment;
-use flotilla_cache::{Command, RemovalReason};
+use flotilla_cache::RemovalReason;
 use flotilla_raft::CommitReason;
 use flotilla_replica::Event;
-use flotilla_sim::{ClientEvent, Operation, Place, SimEvent, SimEventKind, World};
-use flotilla_types::{Instant, Map, NodeId};
-use std::sync::Arc;
+use flotilla_sim::{ClientEvent, Place, SimEvent, SimEventKind, World};
+use flotilla_types::{Instant, NodeId};
 
 /// Derives from a run's events the conditions under which keys may disappear. Cloning is cheap.
 #[derive(Clone, Debug, Default)]
 pub struct ExpiryBounds {
     environment: Environment,
-    /// The largest size that each key may have had.
-    sizes: Map<Arc<str>, u64>,
-    /// The sum of `sizes`.
-    bytes: u64,
-    /// A client has sent a Redis command. What that writes is not in `sizes`.
-    has_commands: bool,
-    /// The lowest capacity of any cache so far.
-    capacity: Option<u64>,
     /// The latest leader, and since when it knows log time without a break.
     leader: Option<(NodeId, Option<Instant>)>,
 }
-
-/// The length of the longest number that an increment writes.
-const MAX_INTEGER_BYTES: u64 = 20;
 
 impl ExpiryBounds {
     #[must_use]
@@ -70,19 +58,7 @@ impl ExpiryBounds {
                 self.environment.clocks_set |= self.leader.is_some();
             }
             SimEventKind::CalendarSet { .. } => self.environment.clocks_set = true,
-            SimEventKind::Replica(Event::SettingChanged { name, value })
-                if name == "capacity_bytes" =>
-            {
-                self.on_capacity(value.parse().ok());
-            }
-            SimEventKind::SettingEdited { name, value } if name == "capacity_bytes" => {
-                self.on_capacity(value.parse().ok())
-            }
-            // With Redis commands or `maxmemory`, `sizes` can't predict a full cache, so go by the
-            // evictions that happen.
-            SimEventKind::Replica(Event::KeysRemoved { removed, .. })
-                if self.has_commands || has_maxmemory(world) =>
-            {
+            SimEventKind::Replica(Event::KeysRemoved { removed, .. }) => {
                 self.environment.may_evict |= removed
                     .iter()
                     .any(|removal| removal.why != RemovalReason::Expired);
@@ -99,99 +75,28 @@ impl ExpiryBounds {
                     self.on_raft(world.now(), node, raft);
                 }
             }
-            SimEventKind::Client(ClientEvent::Invoked(operation)) => {
-                self.count(operation);
+            SimEventKind::Client(ClientEvent::Invoked(_)) => {
                 let resolution = world.largest(|config| config.log_time.resolution);
                 self.environment.resolution = self.environment.resolution.max(resolution);
-
-                let replicas = world.nodes().iter().filter_map(|node| node.replica());
-                let capacity = replicas.map(|replica| replica.cache().capacity()).min();
-                self.on_capacity(capacity);
             }
-            SimEventKind::Replica(Event::Applied {
-                command: Command::Configure(change),
-                ..
-            }) => self.on_capacity(change.capacity),
             _ => {}
         }
     }
-
-    fn on_capacity(&mut self, seen: Option<u64>) {
-        self.capacity = self.capacity.into_iter().chain(seen).min();
-        // The learned policy may evict before the cache is full, but only if more than half of it
-        // is used.
-        let is_full = |capacity: u64| self.bytes > capacity / 2;
-        self.environment.may_evict |= self.capacity.is_some_and(is_full);
-    }
-
-    fn count(&mut self, operation: &Operation) {
-        let (key, value) = match operation {
-            Operation::PutWhen { key, value, .. }
-            | Operation::Put { key, value, .. }
-            | Operation::CompareAndSwap { key, value, .. } => (key, value.len() as u64),
-            Operation::Increment { key, .. } => (key, MAX_INTEGER_BYTES),
-            Operation::Append { key, value } => {
-                let size = self.sizes.get(key.as_str()).copied().unwrap_or(0);
-                let before = size.saturating_sub(key.len() as u64);
-                (key, before + value.len() as u64)
-            }
-            Operation::Batch { operations } => {
-                for part in operations {
-                    self.count(part);
-                }
-                return;
-            }
-            Operation::Redis { .. } | Operation::Other { .. } => {
-                self.has_commands = true;
-                return;
-            }
-            Operation::Delete { .. }
-            | Operation::Get { .. }
-            | Operation::Touch { .. }
-            | Operation::GetMany { .. }
-            | Operation::Expect { .. }
-            | Operation::ExpireAt { .. }
-            | Operation::GetExpiry { .. }
-            | Operation::Describe { .. }
-            | Operation::Count {}
-            | Operation::Scan { .. }
-            | Operation::SetSetting { .. }
-            | Operation::Watch { .. }
-            | Operation::Unchanged { .. }
-            | Operation::RaiseLevel {}
-            | Operation::List { .. } => return,
-        };
-
-        let largest = self.sizes.get(key.as_str()).copied().unwrap_or(0);
-        let size = key.len() as u64 + value;
-        if size > largest {
-            self.bytes += size - largest;
-            self.sizes.insert(key.as_str().into(), size);
-        }
-    }
-}
-
-fn has_maxmemory(world: &World) -> bool {
-    let mut running = world.nodes().iter().filter_map(|node| node.replica());
-    running.any(|replica| replica.cache().config().maxmemory > 0)
 }
 
 #[cfg(test)]
 mod tests {
     use super::ExpiryBounds;
-    use flotilla_cache::{Command, Configure, Execution};
+    use flotilla_cache::{RemovalReason, Removed};
     use flotilla_raft::{ClockJump, CommitReason};
-    use flotilla_replica::{ClientId, Event};
-    use flotilla_sim::{ClientEvent, Operation, Place, Scenario, SimEvent, SimEventKind, World};
+    use flotilla_replica::Event;
+    use flotilla_sim::{Place, Scenario, SimEvent, SimEventKind, World};
     use flotilla_types::{Duration, HEADER, Index, Instant, NodeId, Term};
     use std::sync::Arc;
 
-    /// Three running servers with this capacity.
-    fn world(capacity: u64) -> World {
-        let text = format!(
-            "{HEADER}\nname = \"small\"\nend = \"1s\"\nnodes = 3\n\
-             cache = {{ capacity_bytes = {capacity} }}"
-        );
+    /// Three running servers.
+    fn world() -> World {
+        let text = format!("{HEADER}\nname = \"small\"\nend = \"1s\"\nnodes = 3");
         let scenario = Scenario::parse(&text).expect("well-formed");
         let mut world = World::new(Arc::new(scenario));
         while world.nodes().iter().any(|node| node.replica().is_none()) {
@@ -201,74 +106,31 @@ mod tests {
     }
 
     fn see(bounds: &mut ExpiryBounds, world: &World, what: SimEventKind) {
-        let place = match what {
-            SimEventKind::Client(_) => Place::Client(ClientId(1)),
-            _ => Place::Node(NodeId(1)),
-        };
+        let place = Place::Node(NodeId(1));
         bounds.observe(world, &SimEvent { place, kind: what });
     }
 
-    /// Writes a key of ten bytes and a value of this length; returns whether keys may be evicted
-    /// then.
-    fn write(bounds: &mut ExpiryBounds, world: &World, key: u64, value: usize) -> bool {
-        let operation = Operation::Put {
-            key: format!("{key:010}"),
-            value: "v".repeat(value),
-            ttl: None,
-        };
-        let invoked = SimEventKind::Client(ClientEvent::Invoked(operation.into()));
-        see(bounds, world, invoked);
-        bounds.environment().may_evict
-    }
-
     #[test]
-    fn keys_may_be_evicted_once_more_than_half_of_the_cache_was_written() {
-        let world = world(1_024);
+    fn keys_may_be_evicted_once_one_was() {
+        let world = world();
         let mut bounds = ExpiryBounds::default();
-        assert!(!write(&mut bounds, &world, 1, 300));
-        assert!(!write(&mut bounds, &world, 2, 192), "that is a half");
-        assert!(write(&mut bounds, &world, 3, 0), "that is more");
-        assert!(write(&mut bounds, &world, 1, 0), "and stays so");
-    }
-
-    #[test]
-    fn a_key_counts_with_its_largest_size() {
-        let world = world(1_024);
-        let mut bounds = ExpiryBounds::default();
-        for value in [200, 100, 400, 502, 1, 502] {
-            assert!(!write(&mut bounds, &world, 1, value), "{value}");
+        for (why, may_evict) in [
+            (RemovalReason::Expired, false),
+            (RemovalReason::EvictedByModel, true),
+            (RemovalReason::Expired, true),
+        ] {
+            let (key, size) = ("k".into(), 1);
+            let removed = vec![Removed { key, size, why }];
+            let index = Index(1);
+            let event = Event::KeysRemoved { index, removed };
+            see(&mut bounds, &world, SimEventKind::Replica(event));
+            assert_eq!(bounds.environment().may_evict, may_evict);
         }
-        assert!(write(&mut bounds, &world, 1, 503));
-    }
-
-    /// Both a later reduction and the capacity before an increase count.
-    #[test]
-    fn the_lowest_capacity_counts() {
-        let world = world(10_000);
-        let mut bounds = ExpiryBounds::default();
-        assert!(!write(&mut bounds, &world, 1, 1_000));
-        let configure = |capacity| {
-            SimEventKind::Replica(Event::Applied {
-                index: Index(9),
-                command: Command::Configure(Configure {
-                    policy: None,
-                    capacity,
-                }),
-                taken: Execution::Done,
-            })
-        };
-
-        see(&mut bounds, &world, configure(Some(20_000)));
-        see(&mut bounds, &world, configure(None));
-        assert!(!bounds.environment().may_evict);
-
-        see(&mut bounds, &world, configure(Some(2_000)));
-        assert!(bounds.environment().may_evict);
     }
 
     #[test]
     fn the_extreme_clock_rates_and_any_clock_setting_are_remembered() {
-        let world = world(1_024);
+        let world = world();
         let mut bounds = ExpiryBounds::default();
         for (ppm, fastest, slowest) in [(-300, 0, 300), (200, 200, 300), (-100, 200, 300)] {
             see(&mut bounds, &world, SimEventKind::ClockDrifts { ppm });
@@ -300,7 +162,7 @@ mod tests {
 
     #[test]
     fn a_leader_knows_log_time_from_its_first_commit_until_its_clock_jumps() {
-        let world = world(1_024);
+        let world = world();
         let mut bounds = ExpiryBounds::default();
         let now = world.now();
         let leads = flotilla_raft::Event::BecameLeader {

@@ -2,19 +2,18 @@
 //! call began before an answer, its call is folded: dropped, and only the states that it may have
 //! left are kept.
 
-mod command_keys;
-mod given_up;
+mod logged;
 
-use super::call::{self, AnswerKind, Call, EventTime, Footprint, Outcome, Sent};
+use super::call::{self, AnswerKind, Call, EventTime, Footprint, LogPlace, Outcome, Sent};
 use super::contradiction::{self, Contradiction};
+use super::foreign_keys::ForeignKeys;
 use super::model::{Environment, State};
 use super::record::{OperationStatus, Record, WitnessOrder};
 use super::search::{Budget, BudgetSpent, Calls, Linearization, Search, SearchResult};
-use command_keys::CommandKeys;
 use flotilla_replica::ClientId;
-use flotilla_sim::{Answered, Operation, ReadPath};
+use flotilla_sim::{Answered, Operation, OperationResult, ReadPath};
 use flotilla_types::{Instant, Map, NumberMap, SmallMap, SmallSet};
-use given_up::{WriteFate, Writes};
+use logged::{WriteFate, Writes, is_logged};
 use std::sync::Arc;
 
 /// The maximum number of search steps for one answer.
@@ -40,7 +39,7 @@ pub struct History {
     record: Record,
     /// What became of each write at the servers. `None` unless `follow_servers` was called.
     writes: Option<Writes>,
-    command_keys: CommandKeys,
+    foreign: ForeignKeys,
 }
 
 /// Keys that are checked together.
@@ -109,9 +108,15 @@ impl History {
         self
     }
 
+    /// Stops judging, because the keys have a past that this history has not seen.
+    pub(crate) fn judge_no_key(&mut self) {
+        self.foreign.add_all();
+    }
+
+    /// Records an invocation. The operation is as it was [sent](Operation::sent).
     pub fn begin(&mut self, time: Instant, client: ClientId, operation: Arc<Operation>) {
         let began = self.next_event(time);
-        self.command_keys.add(&operation);
+        self.foreign.add(&operation);
         let call = Arc::new(Call {
             client,
             operation,
@@ -120,14 +125,14 @@ impl History {
         });
         self.record.begin(Arc::clone(&call));
         self.open.insert((client, began.number), Arc::clone(&call));
+
+        let footprint = Footprint::of(&call.operation);
+        if may_be_stale(&call.operation) || self.foreign.cover(&footprint) {
+            return;
+        }
         if let Some(writes) = &mut self.writes {
             writes.begin(&call);
         }
-
-        if may_be_stale(&call.operation) {
-            return;
-        }
-        let footprint = Footprint::of(&call.operation);
         let Some(id) = self.group_for(&footprint, began.number) else {
             return;
         };
@@ -220,10 +225,14 @@ impl History {
     ) -> Option<Contradiction> {
         let ended = self.next_event(time);
         let of_client = (client, 0)..=(client, u64::MAX);
-        let mut open = self.open.range(of_client);
-        let (key, call) = open.find(|(_, call)| {
-            call.began.time == answered.invoked_at && call.operation == answered.operation
-        })?;
+        let open = || {
+            let all = self.open.range(of_client.clone());
+            all.filter(|(_, call)| call.began.time == answered.invoked_at)
+        };
+        // Equal operations may have begun together, so look for the very same one first.
+        let same = open().find(|(_, call)| Arc::ptr_eq(&call.operation, &answered.operation));
+        let equal = || open().find(|(_, call)| call.operation == answered.operation);
+        let (key, call) = same.or_else(equal)?;
         let key = *key;
         let mut call = Call::clone(call);
         self.open.remove(&key);
@@ -233,6 +242,7 @@ impl History {
         self.record.set_sent_step(number, sent.step);
         let kind = call::classify(&answered.operation, &answered.result);
         let is_given_up = matches!(kind, AnswerKind::OutcomeUnknown);
+        let place = self.log_place(&call, &answered.result);
         let fate = self
             .writes
             .as_mut()
@@ -247,15 +257,17 @@ impl History {
             return None;
         };
         let group = Arc::make_mut(self.groups.get_mut(id)?);
-        // A Redis command may have changed these keys, so forget what is known of them.
-        if self.command_keys.meet(&answered.operation) {
-            group.restart(State::unknown(), self.writes.as_ref());
+        if self.foreign.cover(&Footprint::of(&answered.operation)) {
+            self.record.end(number, answer, OperationStatus::Unmodeled);
+            group.remove_call(number);
+            return None;
         }
         let outcome = match kind {
             AnswerKind::Conclusive => Outcome::Answered {
                 ended,
                 answered: Arc::clone(answered),
                 led_since: sent.led_since,
+                place,
             },
             AnswerKind::OutcomeUnknown => match fate {
                 WriteFate::Unknown => Outcome::Unknown,
@@ -268,7 +280,7 @@ impl History {
                 WriteFate::Answer(result) => {
                     self.record
                         .end(number, answer, OperationStatus::OutcomeUnknown);
-                    return self.add_unheard_answer(time, environment, id, &call, result);
+                    return self.add_unheard_answer(time, environment, id, &call, (result, place));
                 }
             },
             AnswerKind::NotApplied => {
@@ -287,8 +299,27 @@ impl History {
         self.undecided_answers += u64::from(status == OperationStatus::Undecided);
         self.record.end(number, answer, status);
         call.outcome = outcome;
-        let search_result = group.add_outcome(Arc::new(call), environment);
+        let search_result = group.add_outcome(Arc::new(call), environment, &self.foreign);
         self.finish_answer(id, number, search_result, environment)
+    }
+
+    /// Returns where an open call has taken effect, if that is known.
+    fn log_place(&self, call: &Call, result: &OperationResult) -> Option<LogPlace> {
+        let index = match result {
+            OperationResult::Applied { index, .. } | OperationResult::Listed { index, .. } => {
+                Some(*index)
+            }
+            OperationResult::Refused(_) | OperationResult::GivenUp { .. } => None,
+        };
+        match &self.writes {
+            _ if !is_logged(&call.operation) => index.map(LogPlace::after_entry),
+            // The answer to a repeated request names the index of the repetition.
+            Some(writes) => writes.place_of(call),
+            // A history of real servers has index 0, because Redis replies name none.
+            None => index
+                .filter(|index| *index > 0 && call.writes())
+                .map(|index| LogPlace::in_entry(index, 0)),
+        }
     }
 
     /// The group that checks an operation; `None` if the search has no model of it.
@@ -312,7 +343,7 @@ impl History {
     ) -> Option<Contradiction> {
         let group = Arc::make_mut(self.groups.get_mut(id)?);
         let search_result = match search_result {
-            Ok(None) => group.fold_answers(environment),
+            Ok(None) => group.fold_answers(environment, &self.foreign),
             search_result => search_result,
         };
 
@@ -424,6 +455,7 @@ impl Group {
         &mut self,
         call: Arc<Call>,
         environment: Environment,
+        foreign: &ForeignKeys,
     ) -> Result<Option<Contradiction>, BudgetSpent> {
         if !self.awaits_answer(call.number()) {
             return Ok(None);
@@ -438,6 +470,7 @@ impl Group {
         let search = Search {
             calls: &self.calls,
             environment,
+            foreign,
         };
         // Mostly no other call uses these keys meanwhile. Then it takes effect now or never, and no
         // search is needed.
@@ -478,6 +511,7 @@ impl Group {
     fn fold_answers(
         &mut self,
         environment: Environment,
+        foreign: &ForeignKeys,
     ) -> Result<Option<Contradiction>, BudgetSpent> {
         let mut budget = Budget(MAX_STEPS);
         let open = |call: &&Arc<Call>| call.outcome == Outcome::Open;
@@ -486,6 +520,7 @@ impl Group {
         let search = Search {
             calls: &self.calls,
             environment,
+            foreign,
         };
         let answered: Vec<Arc<Call>> = search.answered().into_iter().cloned().collect();
 
@@ -497,6 +532,7 @@ impl Group {
             let search = Search {
                 calls: &self.calls,
                 environment,
+                foreign,
             };
             let mut after = SmallSet::new();
             for order in &self.orders {
@@ -523,6 +559,7 @@ impl Group {
             && let SearchResult::Witness(order) = (Search {
                 calls: &self.calls,
                 environment,
+                foreign,
             })
             .find_witness(&self.orders, &mut budget)
         {

@@ -4,13 +4,16 @@
 //! states. The state may also be unknown in parts: an unknown key, value or version fits any first
 //! answer, and is known from then on.
 
-use super::call::{Call, Footprint, Response, Value, known_version};
+use super::call::{Call, Footprint, LogPlace, Response};
+use super::foreign_keys::ForeignKeys;
+use crate::string_commands::StringCommand;
 use bytes::Bytes;
 use flotilla_cache::Answer;
 use flotilla_sim::Operation;
 use flotilla_types::{Duration, Instant, Map};
 use std::sync::Arc;
 
+mod commands;
 mod conditions;
 
 /// The contents of all keys. Cloning is cheap.
@@ -28,8 +31,8 @@ struct KeyState {
     content: Option<Content>,
     /// The call that wrote it; `None` if that is unknown.
     writer: Option<u64>,
-    /// The highest log index of a call that used this key.
-    newest: u64,
+    /// The latest place in the log of a call that used this key.
+    newest: LogPlace,
 }
 
 /// What is known about an existing key; `None` is unknown.
@@ -55,7 +58,7 @@ enum Expiry {
 /// Conditions under which keys may disappear.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Environment {
-    /// The cache may have been full, so any key may have been evicted.
+    /// A cache has been full, so any key may have been evicted.
     pub may_evict: bool,
     /// The highest rate of any clock so far, in parts per million above true time.
     pub fastest_ppm: u64,
@@ -72,6 +75,7 @@ pub struct Environment {
 pub(super) struct Context<'a> {
     pub(super) call: &'a Call,
     pub(super) environment: Environment,
+    pub(super) foreign: &'a ForeignKeys,
     /// The latest time at which it takes effect.
     pub(super) by: Instant,
 }
@@ -187,7 +191,7 @@ impl State {
     fn learn(&self, key: &str, content: Option<Content>) -> State {
         let key_state = self.keys.get(key);
         let writer = key_state.and_then(|key_state| key_state.writer);
-        let newest = key_state.map_or(0, |key_state| key_state.newest);
+        let newest = key_state.map_or_default(|key_state| key_state.newest);
         self.set(
             key,
             KeyState {
@@ -231,7 +235,10 @@ impl State {
 
     fn write(&self, context: &Context<'_>, key: &str, content: Option<Content>) -> State {
         let writer = Some(context.call.number());
-        let newest = self.keys.get(key).map_or(0, |key_state| key_state.newest);
+        let newest = self
+            .keys
+            .get(key)
+            .map_or_default(|key_state| key_state.newest);
         self.set(
             key,
             KeyState {
@@ -267,7 +274,7 @@ impl State {
     pub(super) fn after(&self, context: &Context<'_>) -> Vec<State> {
         let operation = &context.call.operation;
         let response = context.call.response();
-        let Some(effect_index) = context.call.effect_index() else {
+        let Some(place) = context.call.log_place() else {
             return self.execute(context, operation, response.as_ref());
         };
 
@@ -278,8 +285,8 @@ impl State {
             .iter()
             .flat_map(|prefix| self.with_prefix(prefix));
         let mut before = named.chain(listed.map(|(_, key_state)| key_state));
-        // The calls on a key must take effect in the order of their log indexes.
-        if before.any(|key_state| effect_index.is_late(key_state.newest)) {
+        // The calls on a key must take effect in the order of the log.
+        if before.any(|key_state| place.is_late(key_state.newest)) {
             return Vec::new();
         }
 
@@ -287,7 +294,7 @@ impl State {
         for state in &mut states {
             for key in touched.keys.iter() {
                 if let Some(key_state) = state.keys.get_mut(*key) {
-                    Arc::make_mut(key_state).newest = effect_index.index();
+                    Arc::make_mut(key_state).newest = place;
                 }
             }
         }
@@ -301,12 +308,19 @@ impl State {
         response: Option<&Response<'_>>,
     ) -> Vec<State> {
         match operation {
-            Operation::Put { key, value, ttl } => match response {
-                None | Some(Response::Written(_)) => {
-                    vec![self.write(context, key, Some(context.written(value, *ttl, response)))]
+            Operation::Redis { .. } => match (StringCommand::of_request(operation), response) {
+                (None, _) => vec![self.clone()],
+                (Some(command), None) => self.command(context, command, None),
+                (Some(command), Some(Response::Reply(reply))) => {
+                    self.command(context, command, Some(reply))
                 }
-                Some(_) => Vec::new(),
+                (Some(_), Some(_)) => Vec::new(),
             },
+            Operation::CompareAndSwap { key, .. } | Operation::Expect { key, .. }
+                if context.foreign.contains(key) =>
+            {
+                vec![self.clone()]
+            }
             Operation::CompareAndSwap {
                 key,
                 expected,
@@ -316,64 +330,10 @@ impl State {
                 let written = context.written(value, *ttl, response);
                 self.swap(context, key, *expected, written, response)
             }
-            Operation::Delete { key } => {
-                let matches_response = |existed: bool| match response {
-                    None => true,
-                    Some(Response::Deleted(response)) => *response == existed,
-                    Some(_) => false,
-                };
-                let mut possible = self.possible(key, context).into_iter();
-                let fits = possible
-                    .any(|content| matches_response(matches!(content, Possible::Present(_))));
-                fits.then(|| self.write(context, key, None))
-                    .into_iter()
-                    .collect()
-            }
-            Operation::Touch { key, ttl } => {
-                self.touch(context, key, context.expiry(*ttl), response)
-            }
-            Operation::ExpireAt { key, .. } => self.touch(context, key, Expiry::Unknown, response),
-            Operation::PutWhen {
-                key,
-                value,
-                exists,
-                ttl,
-                at_time,
-            } => {
-                let mut written = context.written(value, *ttl, response);
-                if at_time.is_some() {
-                    written.expiry = Expiry::Unknown;
-                }
-                self.put_when(context, key, *exists, written, response)
-            }
             Operation::Expect { key, version } => self.expect(context, key, *version, response),
             Operation::Describe { of } => match response {
                 None => vec![self.clone()],
                 Some(Response::Described(all)) => Vec::from_iter(self.describe(context, of, all)),
-                Some(_) => Vec::new(),
-            },
-            Operation::GetExpiry { .. }
-            | Operation::Count {}
-            | Operation::Scan { .. }
-            | Operation::SetSetting { .. }
-            | Operation::Redis { .. }
-            | Operation::Other { .. }
-            | Operation::Watch { .. }
-            | Operation::Unchanged { .. }
-            | Operation::RaiseLevel {} => vec![self.clone()],
-            Operation::Increment { key, add } => self.add(context, key, *add, response),
-            Operation::Append { key, value } => self.append(context, key, value, response),
-            Operation::Get { key, .. } => match response {
-                None => vec![self.clone()],
-                Some(Response::Values(values)) => self.read(context, &[key.as_str()], values),
-                Some(_) => Vec::new(),
-            },
-            Operation::GetMany { of, .. } => match response {
-                None => vec![self.clone()],
-                Some(Response::Values(values)) => {
-                    let keys: Vec<&str> = of.iter().map(String::as_str).collect();
-                    self.read(context, &keys, values)
-                }
                 Some(_) => Vec::new(),
             },
             Operation::List { prefix, after, .. } => match response {
@@ -384,6 +344,8 @@ impl State {
                 Some(_) => Vec::new(),
             },
             Operation::Batch { operations } => self.batch(context, operations, response),
+            // See `Footprint`.
+            _ => vec![self.clone()],
         }
     }
 
@@ -428,154 +390,6 @@ impl State {
         states
     }
 
-    fn touch(
-        &self,
-        context: &Context<'_>,
-        key: &str,
-        expiry: Expiry,
-        response: Option<&Response<'_>>,
-    ) -> Vec<State> {
-        let after = |content: Possible| match (response, content) {
-            (None | Some(Response::Touched(true)), Possible::Present(content)) => {
-                Some(self.learn(key, Some(Content { expiry, ..content })))
-            }
-            (None | Some(Response::Touched(false)), Possible::Absent) => {
-                Some(self.learn(key, None))
-            }
-            _ => None,
-        };
-        self.possible(key, context)
-            .into_iter()
-            .filter_map(after)
-            .collect()
-    }
-
-    fn add(
-        &self,
-        context: &Context<'_>,
-        key: &str,
-        by: i64,
-        response: Option<&Response<'_>>,
-    ) -> Vec<State> {
-        let mut states = Vec::new();
-        for content in self.possible(key, context) {
-            let (before, expiry) = match &content {
-                Possible::Absent => (Some(Some(0)), Expiry::Never),
-                Possible::Present(content) => {
-                    let number = content.value.as_ref().map(number);
-                    (number, content.expiry)
-                }
-            };
-            // Outer `None`: the value is unknown. Inner `None`: there is no sum, because the value
-            // is not a number or the sum is too large.
-            let sum = before.map(|number| number.and_then(|number| number.checked_add(by)));
-            let write = |value: Option<i64>, version: Option<u64>| {
-                let value = value.map(|value| Bytes::from(value.to_string()));
-                let content = Content {
-                    value,
-                    version,
-                    expiry,
-                };
-                self.write(context, key, Some(content))
-            };
-
-            match (response, before, sum) {
-                (None, _, None) => states.push(write(None, None)),
-                (None, _, Some(Some(sum))) => states.push(write(Some(sum), None)),
-                (Some(Response::Counted(value, version)), _, sum)
-                    if sum.is_none_or(|sum| sum == Some(*value)) =>
-                {
-                    states.push(write(Some(*value), known_version(*version)));
-                }
-                (Some(Response::NotANumber), None | Some(None), _) => states.push(self.clone()),
-                (Some(Response::Overflow(value)), before, _)
-                    if before.is_none_or(|before| before == Some(*value))
-                        && value.checked_add(by).is_none() =>
-                {
-                    states.push(self.clone());
-                }
-                _ => {}
-            }
-        }
-        states
-    }
-
-    fn append(
-        &self,
-        context: &Context<'_>,
-        key: &str,
-        value: &str,
-        response: Option<&Response<'_>>,
-    ) -> Vec<State> {
-        let after = |content: Possible| {
-            let (before, expiry) = match content {
-                Possible::Absent => (Some(Bytes::new()), Expiry::Never),
-                Possible::Present(content) => (content.value, content.expiry),
-            };
-            let value = before.map(|before| Bytes::from([&before[..], value.as_bytes()].concat()));
-            let version = match response {
-                None => None,
-                Some(Response::Counted(bytes, version))
-                    if value
-                        .as_ref()
-                        .is_none_or(|value| value.len() as i64 == *bytes) =>
-                {
-                    known_version(*version)
-                }
-                Some(_) => return None,
-            };
-            let content = Content {
-                value,
-                version,
-                expiry,
-            };
-            Some(self.write(context, key, Some(content)))
-        };
-        self.possible(key, context)
-            .into_iter()
-            .filter_map(after)
-            .collect()
-    }
-
-    fn read(
-        &self,
-        context: &Context<'_>,
-        keys: &[&str],
-        values: &[Option<Value<'_>>],
-    ) -> Vec<State> {
-        if keys.len() != values.len() {
-            return Vec::new();
-        }
-
-        let mut reads = keys.iter().zip(values);
-        let state = reads.try_fold(self.clone(), |state, (key, response)| {
-            state.read_key(context, key, *response)
-        });
-        state.into_iter().collect()
-    }
-
-    /// Returns the state after a read of one key, or `None` if it can't get this response.
-    fn read_key(
-        &self,
-        context: &Context<'_>,
-        key: &str,
-        response: Option<Value<'_>>,
-    ) -> Option<State> {
-        let mut possible = self.possible(key, context).into_iter();
-        possible.find_map(|content| match (content, response) {
-            (Possible::Absent, None) => Some(self.learn(key, None)),
-            (Possible::Present(content), Some(response)) => {
-                let content = content.known_as(response)?;
-                let state = match response.version {
-                    Some(version) => self.with_version(key, version)?,
-                    None => self.clone(),
-                };
-                Some(state.learn(key, Some(content)))
-            }
-            _ => None,
-        })
-    }
-
     /// Returns the states that agree with a page of a listing. A page reveals every key from its
     /// start to its last key, or to the end.
     fn list(
@@ -600,6 +414,7 @@ impl State {
         let is_covered =
             |key: &[u8]| is_in_range(key) && (!more || last.is_some_and(|last| key <= last));
         let candidates = self.with_prefix(prefix);
+        let candidates = candidates.filter(|(key, _)| !context.foreign.contains(key));
         for (key, _) in candidates.filter(|(key, _)| is_covered(key.as_bytes())) {
             let mut possible = self.possible(key, context).into_iter();
             let fits =
@@ -611,10 +426,10 @@ impl State {
             }
         }
 
-        let is_known =
-            |key: &&&[u8]| core::str::from_utf8(key).is_ok_and(|key| self.keys.contains_key(key));
-        let unknown = response.iter().filter(|key| !is_known(key)).count();
-        if unknown > 0 && !self.others_unknown {
+        let mut judged = response
+            .iter()
+            .filter_map(|key| context.foreign.judged(key));
+        if judged.any(|key| !self.keys.contains_key(key)) && !self.others_unknown {
             Vec::new()
         } else {
             vec![state]
@@ -672,26 +487,6 @@ impl Content {
     fn may_have(&self, version: u64) -> bool {
         self.version.is_none_or(|actual| actual == version)
     }
-
-    /// Adds what the answer says; `None` if that contradicts what is known.
-    fn known_as(self, response: Value<'_>) -> Option<Content> {
-        let fits = self
-            .value
-            .as_ref()
-            .is_none_or(|value| value == response.value)
-            && response
-                .version
-                .is_none_or(|version| self.may_have(version));
-        if !fits {
-            return None;
-        }
-
-        Some(Content {
-            value: Some(response.value.clone()),
-            version: response.version.or(self.version),
-            expiry: self.expiry,
-        })
-    }
 }
 
 impl Context<'_> {
@@ -702,7 +497,7 @@ impl Context<'_> {
         response: Option<&Response<'_>>,
     ) -> Content {
         let version = match response {
-            Some(Response::Written(version)) => known_version(*version),
+            Some(Response::Written(version)) => Some(*version),
             _ => None,
         };
         Content {
@@ -753,11 +548,4 @@ impl Context<'_> {
             u128::from(ttl.as_micros()) + u128::from(self.environment.resolution.as_micros());
         !self.environment.clocks_set && u128::from(passed) * rate >= max_lifetime * 1_000_000
     }
-}
-
-/// Parses a value as an integer. Returns `None` unless an increment would write the number like
-/// this.
-fn number(value: &Bytes) -> Option<i64> {
-    let number: i64 = core::str::from_utf8(value).ok()?.parse().ok()?;
-    (number.to_string().as_bytes() == &value[..]).then_some(number)
 }

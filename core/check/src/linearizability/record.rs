@@ -43,7 +43,8 @@ pub enum OperationStatus {
     NotApplied,
     /// A read that may be stale, so it is not checked.
     MaybeStale,
-    /// It has ended, but the search has no model of such an operation, as for a Redis command.
+    /// It has ended, but the search has no model of such an operation, as of `LPUSH`, or no longer
+    /// judges its keys.
     Unmodeled,
     /// The search was given up.
     Undecided,

@@ -2,7 +2,8 @@
 //! answer. One that explains all answers so far is a witness. Folded calls are those whose effects
 //! are already part of the starting states.
 
-use super::call::{Call, EffectIndex, Footprint};
+use super::call::{Call, Footprint, LogPlace};
+use super::foreign_keys::ForeignKeys;
 use super::model::{Context, Environment, State};
 use super::record::WitnessOrder;
 use core::iter;
@@ -14,8 +15,8 @@ pub(super) type Calls = SmallMap<u64, Arc<Call>>;
 /// A linearization of the calls so far. Fields that compare fast come first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Linearization {
-    /// The log index of the last effect, if an answer contains it.
-    pub(super) newest: u64,
+    /// The place in the log of the last effect for which that is known.
+    pub(super) newest: LogPlace,
     /// Calls that took effect, but are still concurrent or have an unknown outcome.
     pub(super) done: SmallSet<u64>,
     pub(super) state: State,
@@ -49,7 +50,7 @@ impl Linearization {
         Linearization {
             state,
             done: SmallSet::default(),
-            newest: 0,
+            newest: LogPlace::default(),
             points: WitnessOrder::default(),
         }
     }
@@ -71,36 +72,29 @@ pub(super) struct Search<'a> {
     /// Calls that are not folded yet.
     pub(super) calls: &'a Calls,
     pub(super) environment: Environment,
+    pub(super) foreign: &'a ForeignKeys,
 }
 
 /// The calls that are concurrent with one call.
 struct Concurrent<'a> {
     calls: Vec<&'a Arc<Call>>,
-    /// The known log indexes of their effects, the lowest first, with the numbers of the calls.
-    indexed: Vec<(EffectIndex, u64)>,
+    /// The known places of their effects, the earliest first, with the numbers of the calls.
+    placed: Vec<(LogPlace, u64)>,
 }
 
 impl<'a> Concurrent<'a> {
     fn new(calls: Vec<&'a Arc<Call>>) -> Concurrent<'a> {
-        let with_index = |call: &&Arc<Call>| {
-            call.effect_index()
-                .map(|effect_index| (effect_index, call.number()))
-        };
-        let mut indexed: Vec<(EffectIndex, u64)> = calls.iter().filter_map(with_index).collect();
-        indexed.sort_by_key(|(effect_index, _)| effect_index.index());
-        Concurrent { calls, indexed }
+        let with_place = |call: &&Arc<Call>| Some((call.log_place()?, call.number()));
+        let mut placed: Vec<(LogPlace, u64)> = calls.iter().filter_map(with_place).collect();
+        placed.sort_unstable();
+        Concurrent { calls, placed }
     }
 
-    /// Whether another call, not in this order yet, should have taken effect before log index
-    /// `newest`.
-    fn skips_earlier_index(&self, order: &Linearization, call: &Call, newest: u64) -> bool {
-        let mut reached = self
-            .indexed
-            .iter()
-            .take_while(|(effect_index, _)| effect_index.index() <= newest);
-        reached.any(|(effect_index, number)| {
-            effect_index.is_late(newest) && *number != call.number() && !order.done.contains(number)
-        })
+    /// Whether another call, not in this order yet, should have taken effect before `newest`.
+    fn skips_earlier_place(&self, order: &Linearization, call: &Call, newest: LogPlace) -> bool {
+        let placed = self.placed.iter();
+        let mut reached = placed.take_while(|(place, _)| place.is_late(newest));
+        reached.any(|(_, number)| *number != call.number() && !order.done.contains(number))
     }
 }
 
@@ -242,8 +236,8 @@ impl Search<'_> {
         concurrent: &Concurrent<'_>,
     ) -> Option<Linearization> {
         let fits_current_index = call
-            .effect_index()
-            .is_none_or(|effect_index| effect_index == EffectIndex::Read(order.newest));
+            .log_place()
+            .is_none_or(|place| place == LogPlace::after_entry(order.newest.index));
         if !fits_current_index || call.ended().is_none() || call.writes() {
             return None;
         }
@@ -307,15 +301,16 @@ impl Search<'_> {
         let context = Context {
             call,
             environment: self.environment,
+            foreign: self.foreign,
             by: until.ended().map_or(call.began.time, |ended| ended.time),
         };
-        let newest = match call.effect_index() {
+        let newest = match call.log_place() {
             None => Some(order.newest),
-            Some(effect_index) if effect_index.is_late(order.newest) => None,
-            Some(effect_index) => Some(effect_index.index()),
+            Some(place) if place.is_late(order.newest) => None,
+            Some(place) => Some(place),
         };
-        // Don't pass over a call with a lower index, because it could not take effect afterwards.
-        let newest = newest.filter(|newest| !concurrent.skips_earlier_index(order, call, *newest));
+        // Don't pass over a call with an earlier place, because it could not take effect afterwards.
+        let newest = newest.filter(|newest| !concurrent.skips_earlier_place(order, call, *newest));
 
         let states = newest.map(|newest| {
             let mut done = order.done.clone();
@@ -343,23 +338,17 @@ impl Linearization {
     }
 }
 
-/// Returns the log index of the call's effect, or 0 if the answer does not contain it.
-fn index(call: &Call) -> u64 {
-    call.effect_index().map_or(0, EffectIndex::index)
+fn is_late(call: &Call, newest: LogPlace) -> bool {
+    call.log_place().is_some_and(|place| place.is_late(newest))
 }
 
-fn is_late(call: &Call, newest: u64) -> bool {
-    call.effect_index()
-        .is_some_and(|effect_index| effect_index.is_late(newest))
-}
-
-/// The concurrent calls that can influence this one: those that use the same keys, or have a lower
-/// log index. A call without an answer matters only to calls that see its effect. But if it changes
+/// The concurrent calls that can influence this one: those that use the same keys, or come earlier
+/// in the log. A call without an answer matters only to calls that see its effect. But if it changes
 /// several keys, one may be overwritten here and another seen later.
 fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>> {
     let mut touched = Footprint::of(&call.operation);
     let mut observed = Footprint::observed(&call.operation);
-    let mut newest = index(call);
+    let mut newest = call.log_place().unwrap_or_default();
     let mut rest: Vec<&Arc<Call>> = concurrent.to_vec();
     let mut relevant = Vec::new();
 
@@ -379,7 +368,7 @@ fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>>
         for other in &more {
             touched.join(&Footprint::of(&other.operation));
             observed.join(&Footprint::observed(&other.operation));
-            newest = newest.max(index(other));
+            newest = newest.max(other.log_place().unwrap_or_default());
         }
         relevant.extend(more);
         rest = remaining;

@@ -12,7 +12,7 @@ use super::history::History;
 use super::model::Environment;
 use super::{Contradiction, OperationStatus, Recorded};
 use bytes::Bytes;
-use flotilla_cache::{Answer, Found, Refusal, SessionId, VersionedValue};
+use flotilla_cache::{Answer, Refusal, SessionId};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, OperationResult, ReadPath};
 use flotilla_types::{Duration, Instant, Rng};
@@ -50,6 +50,7 @@ impl Script {
             invoked_at,
             answered_at,
             result,
+            staleness: None,
         };
         let sent = Sent {
             step: None,
@@ -83,33 +84,58 @@ fn applied(answer: Answer) -> OperationResult {
     OperationResult::Applied { index, answer }
 }
 
-fn done(version: u64, operations: usize) -> OperationResult {
-    applied(Answer::Batch(vec![Answer::Written { version }; operations]))
+/// Returns a reply from the entry at `index`, or from an unknown one if that is 0. `encoded` has
+/// spaces for line ends.
+fn replied(encoded: &str, index: u64) -> OperationResult {
+    let answer = reply(encoded);
+    OperationResult::Applied { index, answer }
+}
+
+fn reply(encoded: &str) -> Answer {
+    Answer::Reply(format!("{}\r\n", encoded.replace(' ', "\r\n")).into())
+}
+
+fn error(message: &str) -> OperationResult {
+    applied(Answer::Reply(format!("-{message}\r\n").into()))
+}
+
+fn integer(number: i64, index: u64) -> OperationResult {
+    replied(&format!(":{number}"), index)
+}
+
+fn done(index: u64, operations: usize) -> OperationResult {
+    let answer = Answer::Batch(vec![reply("+OK"); operations]);
+    OperationResult::Applied { index, answer }
+}
+
+fn by_path(line: &str, path: ReadPath) -> Operation {
+    Operation::Redis {
+        command: line.into(),
+        database: 0,
+        node: None,
+        path,
+    }
+}
+
+/// Creates a command. If it reads, it goes through the log, so the index of its reply says nothing.
+fn redis(line: &str) -> Operation {
+    by_path(line, ReadPath::Log)
 }
 
 fn put(key: &str, value: &str) -> Operation {
-    Operation::Put {
-        key: key.into(),
-        value: value.into(),
-        ttl: None,
-    }
+    redis(&format!("SET {key} {value}"))
 }
 
 fn get(key: &str) -> Operation {
-    Operation::Get {
-        key: key.into(),
-        node: None,
-        path: ReadPath::Log,
-    }
+    redis(&format!("GET {key}"))
 }
 
 fn add(key: &str, add: i64) -> Operation {
-    let key = key.into();
-    Operation::Increment { key, add }
+    redis(&format!("INCRBY {key} {add}"))
 }
 
 fn delete(key: &str) -> Operation {
-    Operation::Delete { key: key.into() }
+    redis(&format!("DEL {key}"))
 }
 
 fn swap(key: &str, expected: Option<u64>, value: &str) -> Operation {
@@ -131,7 +157,11 @@ fn list(prefix: &str) -> Operation {
     }
 }
 
-fn written(version: u64) -> OperationResult {
+fn written(index: u64) -> OperationResult {
+    replied("+OK", index)
+}
+
+fn swapped(version: u64) -> OperationResult {
     applied(Answer::Written { version })
 }
 
@@ -140,11 +170,11 @@ fn found(value: &str) -> OperationResult {
 }
 
 fn read(value: Option<&str>, index: u64) -> OperationResult {
-    OperationResult::Found {
-        value: value.map(|value| Bytes::copy_from_slice(value.as_bytes())),
-        index,
-        staleness: None,
-    }
+    replied(&bulk(value), index)
+}
+
+fn bulk(value: Option<&str>) -> String {
+    value.map_or("$-1".into(), |value| format!("${} {value}", value.len()))
 }
 
 fn listed(keys: &[&str]) -> OperationResult {
@@ -155,7 +185,6 @@ fn listed(keys: &[&str]) -> OperationResult {
             .collect(),
         more: false,
         index: 0,
-        staleness: None,
     }
 }
 
@@ -173,7 +202,7 @@ fn a_read_sees_what_was_written_before_it_began() {
     let answer = found.to_string();
     assert_eq!(
         answer,
-        "c1 SET k b (0.003000 s to 0.004000 s): written as version 2; \
+        "c1 SET k b (0.003000 s to 0.004000 s): OK; \
          c1 GET k through the log (0.007000 s to 0.008000 s): found a"
     );
 }
@@ -218,24 +247,19 @@ fn a_write_of_unknown_outcome_may_take_effect_late_but_only_once() {
     assert_eq!(script.run(get("n"), found("")), None);
     script.wait(60_000);
     assert_eq!(script.run(get("n"), found("1")), None);
-    let counted = |value, version| applied(Answer::Counted { value, version });
-    assert_eq!(script.run(add("n", 1), counted(2, 9)), None);
-    let twice = script.run(add("n", 1), counted(4, 10));
+    assert_eq!(script.run(add("n", 1), integer(2, 9)), None);
+    let twice = script.run(add("n", 1), integer(4, 10));
     assert!(twice.is_some(), "it is applied twice");
 }
 
 #[test]
 fn appended_values_have_one_order_and_the_answered_length() {
-    let append = |value: &str| Operation::Append {
-        key: "k".into(),
-        value: value.into(),
-    };
-    let appended = |bytes, version| applied(Answer::Appended { bytes, version });
+    let append = |value: &str| redis(&format!("APPEND k {value}"));
     for (bytes, read, is_explained) in [(3, "abc", true), (3, "acb", false), (2, "abc", false)] {
         let mut script = Script::default();
-        assert_eq!(script.run(append("a"), appended(1, 1)), None);
+        assert_eq!(script.run(append("a"), integer(1, 1)), None);
         assert_eq!(script.run(append("b"), GIVEN_UP), None);
-        let answer = script.run(append("c"), appended(bytes, 3));
+        let answer = script.run(append("c"), integer(bytes, 3));
         let seen = script.run(get("k"), found(read));
         assert_eq!(answer.is_none() && seen.is_none(), is_explained, "{read}");
     }
@@ -258,7 +282,7 @@ fn an_expired_session_leaves_the_outcome_unknown() {
 #[test]
 fn only_text_refuses_an_increment() {
     let mut script = Script::default();
-    let refused = || OperationResult::Refused(Refusal::NotANumber);
+    let refused = || error("ERR value is not an integer or out of range");
     assert_eq!(script.run(put("k", "text"), written(1)), None);
     assert_eq!(script.run(add("k", 1), refused()), None);
     assert_eq!(script.run(put("k", "7"), written(2)), None);
@@ -281,11 +305,7 @@ fn versions_order_writes() {
 #[test]
 fn the_index_of_a_read_determines_its_state() {
     let mut script = Script::default();
-    let by_lease = Operation::Get {
-        key: "k".into(),
-        node: None,
-        path: ReadPath::Lease,
-    };
+    let by_lease = by_path("GET k", ReadPath::Lease);
     script.begin("write", put("k", "a"));
     script.begin("read", by_lease.clone());
     assert_eq!(script.end("write", written(8)), None);
@@ -300,10 +320,10 @@ fn the_index_of_a_read_determines_its_state() {
 fn compare_and_set_sees_the_answered_version() {
     let mut script = Script::default();
     let not = |current| applied(Answer::NotSwapped { current });
-    assert_eq!(script.run(swap("k", None, "a"), written(3)), None);
+    assert_eq!(script.run(swap("k", None, "a"), swapped(3)), None);
     assert_eq!(script.run(swap("k", None, "b"), not(Some(3))), None);
-    assert_eq!(script.run(swap("k", Some(3), "b"), written(5)), None);
-    assert!(script.run(swap("k", Some(3), "c"), written(6)).is_some());
+    assert_eq!(script.run(swap("k", Some(3), "b"), swapped(5)), None);
+    assert!(script.run(swap("k", Some(3), "c"), swapped(6)).is_some());
     let mut script = Script::default();
     assert_eq!(script.run(put("k", "a"), written(3)), None);
     assert!(script.run(swap("k", Some(3), "b"), not(Some(4))).is_some());
@@ -375,24 +395,64 @@ fn a_failed_batch_changed_nothing_and_had_a_reason() {
 }
 
 #[test]
-fn reads_in_a_batch_reveal_versions() {
-    for version in [4, 5] {
+fn the_commands_of_a_transaction_see_each_other() {
+    for (sum, is_explained) in [(":3", true), (":2", false)] {
         let mut script = Script::default();
-        assert_eq!(script.run(put("a", "x"), written(4)), None);
-        let operations = vec![get("a"), delete("a")];
-        let present = VersionedValue {
-            value: Bytes::from_static(b"x"),
-            version,
-            expires: None,
-        };
-        let answers = vec![
-            Answer::Found(Found::Value(Some(present))),
-            Answer::Deleted { existed: true },
-        ];
-        let done = applied(Answer::Batch(answers));
-        let seen = script.run(Operation::Batch { operations }, done);
-        assert_eq!(seen.is_none(), version == 4, "{seen:?}");
+        assert_eq!(script.run(put("a", "1"), written(4)), None);
+        let transaction = batch(vec![add("a", 1), redis("LPUSH l x"), add("a", 1)]);
+        let done = applied(Answer::Batch([":2", ":7", sum].map(reply).into()));
+        assert_eq!(script.run(transaction, done).is_none(), is_explained);
     }
+}
+
+#[test]
+fn another_command_ends_the_judging_of_only_its_keys() {
+    let mut script = Script::default();
+    assert_eq!(script.run(redis("MSET a 1 b 1"), written(1)), None);
+    assert_eq!(script.run(redis("SETBIT a 6 1"), integer(0, 2)), None);
+    assert_eq!(script.run(get("a"), found("3")), None);
+    assert_eq!(
+        script.run(redis("MGET a b"), replied("*2 $1 3 $1 1", 0)),
+        None
+    );
+    let wrong = script.run(redis("MGET a b"), replied("*2 $1 3 $1 2", 0));
+    assert!(wrong.is_some());
+}
+
+#[test]
+fn a_counter_keeps_its_expiry() {
+    for (left, is_explained) in [(59, true), (-1, false), (-2, false)] {
+        let mut script = Script::default();
+        assert_eq!(script.run(redis("SET n 1 EX 60"), written(1)), None);
+        assert_eq!(script.run(redis("INCR n"), integer(2, 2)), None);
+        let seen = script.run(redis("TTL n"), integer(left, 0));
+        assert_eq!(seen.is_none(), is_explained, "{left}");
+    }
+}
+
+#[test]
+fn commands_with_several_keys_count_the_existing_ones() {
+    for (line, reply, is_explained) in [
+        ("EXISTS a b a", 2, true),
+        ("DEL a b a", 2, false),
+        ("MSETNX a 2 b 2", 1, false),
+        ("MSETNX b 2 c 2", 0, false),
+    ] {
+        let mut script = Script::default();
+        assert_eq!(script.run(put("a", "1"), written(1)), None);
+        let seen = script.run(redis(line), integer(reply, 0));
+        assert_eq!(seen.is_none(), is_explained, "{line}");
+    }
+}
+
+#[test]
+fn a_write_that_a_full_cache_refuses_has_no_effect() {
+    let mut script = Script::default();
+    assert_eq!(
+        script.run(put("k", "a"), error("OOM the cache is full")),
+        None
+    );
+    assert!(script.run(get("k"), found("a")).is_some());
 }
 
 #[test]
@@ -410,11 +470,7 @@ fn a_listing_reveals_absent_keys() {
 
 #[test]
 fn a_key_may_be_absent_once_it_can_have_expired() {
-    let expiring = Operation::Put {
-        key: "k".into(),
-        value: "a".into(),
-        ttl: Some(Duration::millis(100)),
-    };
+    let expiring = redis("SET k a PX 100");
     for (fastest_ppm, waits, may_be_gone) in [(0, 95, false), (0, 100, true), (100_000, 90, true)] {
         let mut script = Script::default();
         script.environment.fastest_ppm = fastest_ppm;
@@ -466,29 +522,18 @@ fn a_key_must_be_absent_once_it_has_expired_on_the_leaders_clock() {
         .clocks_set = true));
 }
 
-/// A touch of a key without an expiry changes nothing, so the order of the two calls is open until
-/// the key is read.
+/// The reply to this `GETEX` fits before and after the `SET`, so the order of the two calls is open
+/// until the key is read.
 #[test]
-fn a_concurrent_touch_may_have_removed_the_expiry() {
+fn a_concurrent_call_may_have_removed_the_expiry() {
     let mut script = Script::default();
-    let key = "k".to_owned();
     script.led_since = Some(Instant::ZERO);
-    assert_eq!(script.run(put("k", "a"), written(1)), None);
-    let touch = Operation::Touch {
-        key: key.clone(),
-        ttl: None,
-    };
-    let expiring = Operation::Put {
-        key,
-        value: "b".into(),
-        ttl: Some(Duration::millis(100)),
-    };
+    assert_eq!(script.run(put("k", "b"), written(1)), None);
 
-    script.begin("touch", touch);
-    script.begin("put", expiring);
+    script.begin("persist", redis("GETEX k PERSIST"));
+    script.begin("put", redis("SET k b PX 100"));
     assert_eq!(script.end("put", written(2)), None);
-    let existed = applied(Answer::Touched { existed: true });
-    assert_eq!(script.end("touch", existed), None);
+    assert_eq!(script.end("persist", found("b")), None);
 
     script.wait(1_000);
     assert_eq!(script.run(get("k"), found("b")), None);
@@ -511,10 +556,7 @@ fn an_undecided_search_is_counted_and_claims_nothing() {
         script.begin(name, add("n", 1));
     }
     // Any of the 24 may have taken effect, and no combination explains this answer.
-    let far = applied(Answer::Counted {
-        value: 1_000,
-        version: 70,
-    });
+    let far = integer(1_000, 70);
     assert_eq!(script.end("w0", far), None);
     assert_eq!(script.history.undecided(), 1);
     assert_eq!(script.run(get("n"), found("anything")), None);
@@ -526,11 +568,7 @@ fn an_undecided_search_is_counted_and_claims_nothing() {
 #[test]
 fn any_number_of_reads_of_one_state_is_decided() {
     let mut script = Script::default();
-    let ask = || Operation::Get {
-        key: "k".into(),
-        node: None,
-        path: ReadPath::Quorum,
-    };
+    let ask = || by_path("GET k", ReadPath::Quorum);
     assert_eq!(script.run(put("k", "old"), written(5)), None);
     let names: Vec<&'static str> = (0..40).map(|n| &*format!("r{n}").leak()).collect();
 
@@ -562,10 +600,7 @@ fn after_an_undecided_search_answers_to_earlier_calls_are_not_checked() {
         script.begin(name, add("n", 1));
     }
 
-    let far = applied(Answer::Counted {
-        value: 1_000,
-        version: 70,
-    });
+    let far = integer(1_000, 70);
     assert_eq!(script.end("w0", far), None);
     assert_eq!(script.history.undecided(), 1);
 
@@ -638,41 +673,31 @@ fn random_history(seed: u64, spoil: bool) -> RandomHistory {
         let other = rng.below(calls.len() as u64) as usize;
         let result = calls[other].2.clone().map(|(_, result)| result);
         if let (Some((_, mine)), Some(result)) = (&mut calls[place].2, result) {
-            use OperationResult::{Applied, Found};
-            let wrote = |answer: &Answer| matches!(answer, Answer::Written { .. });
-            *mine = match (&*mine, result) {
-                (Found { .. }, Applied { answer, .. }) if wrote(&answer) => {
-                    found(if rng.chance(500_000) { "0" } else { "1" })
-                }
-                (Found { .. }, result @ Found { .. }) => result,
-                (Applied { answer, .. }, Applied { answer: other, .. })
-                    if wrote(answer) && wrote(&other) =>
-                {
-                    written(rng.below(8) + 1)
-                }
-                (
-                    Applied {
-                        answer: Answer::Deleted { existed },
-                        ..
-                    },
-                    _,
-                ) => applied(Answer::Deleted { existed: !existed }),
-                (
-                    Applied {
-                        answer: Answer::Counted { value, version },
-                        ..
-                    },
-                    _,
-                ) => {
-                    let value = value + 1;
-                    let version = *version;
-                    applied(Answer::Counted { value, version })
-                }
-                (mine, _) => mine.clone(),
-            };
+            *mine = spoiled(mine, result, &mut rng);
         }
     }
     RandomHistory { calls }
+}
+
+/// Changes a result, mostly in a way that `other`, the result of another call, suggests.
+fn spoiled(mine: &OperationResult, other: OperationResult, rng: &mut Rng) -> OperationResult {
+    let kind = |result: &OperationResult| result.reply().map(|reply| reply[0]);
+    let index = version_of(mine).unwrap_or_default();
+    match (kind(mine), kind(&other)) {
+        (Some(b'$'), Some(b'+')) => found(if rng.chance(500_000) { "0" } else { "1" }),
+        (Some(b'$'), Some(b'$')) => other,
+        (Some(b'+'), Some(b'+')) => written(rng.below(8) + 1),
+        (Some(b':'), _) => integer(i64::from(*mine != integer(1, index)), index),
+        _ => mine.clone(),
+    }
+}
+
+/// Returns the index of a write, if its result has one.
+fn version_of(result: &OperationResult) -> Option<u64> {
+    match result {
+        OperationResult::Applied { index, .. } => Some(*index).filter(|index| *index > 0),
+        _ => None,
+    }
 }
 
 /// A naive cache without expiry and eviction.
@@ -682,20 +707,21 @@ fn apply(
     version: u64,
 ) -> OperationResult {
     match operation {
-        Operation::Put { key, value, .. } => {
-            keys.insert(key.clone(), (value.clone(), version));
-            written(version)
-        }
-        Operation::Delete { key } => {
-            let existed = keys.remove(key).is_some();
-            applied(Answer::Deleted { existed })
-        }
-        Operation::Increment { key, add } => {
-            let before = keys.get(key).map_or("0", |(value, _)| value);
-            let value = before.parse::<i64>().expect("only numbers") + add;
-            keys.insert(key.clone(), (value.to_string(), version));
-            applied(Answer::Counted { value, version })
-        }
+        Operation::Redis { command, .. } => match Vec::from_iter(command.split(' '))[..] {
+            ["SET", key, value] => {
+                keys.insert(key.into(), (value.into(), version));
+                written(version)
+            }
+            ["DEL", key] => integer(keys.remove(key).is_some().into(), 0),
+            ["INCRBY", key, "1"] => {
+                let before = keys.get(key).map_or("0", |(value, _)| value);
+                let value = before.parse::<i64>().expect("only numbers") + 1;
+                keys.insert(key.into(), (value.to_string(), version));
+                integer(value, version)
+            }
+            ["GET", key] => found(keys.get(key).map_or("", |(value, _)| value)),
+            _ => panic!("not random: {command}"),
+        },
         Operation::CompareAndSwap {
             key,
             expected,
@@ -705,7 +731,7 @@ fn apply(
             let current = keys.get(key).map(|(_, version)| *version);
             if current == *expected {
                 keys.insert(key.clone(), (value.clone(), version));
-                written(version)
+                swapped(version)
             } else {
                 applied(Answer::NotSwapped { current })
             }
@@ -718,10 +744,11 @@ fn apply(
             let answers = operations
                 .iter()
                 .map(|part| answer(apply(keys, part, version)));
-            let answers = answers.collect();
-            applied(Answer::Batch(answers))
+            OperationResult::Applied {
+                index: version,
+                answer: Answer::Batch(answers.collect()),
+            }
         }
-        Operation::Get { key, .. } => found(keys.get(key).map_or("", |(value, _)| value)),
         other => panic!("not random: {other}"),
     }
 }
@@ -735,13 +762,6 @@ enum Versions {
 
 /// Tries every order of the calls, with and without the unanswered ones.
 fn any_order_explains(random: &RandomHistory, versions: Versions) -> bool {
-    fn version_of(result: &OperationResult) -> Option<u64> {
-        match result {
-            OperationResult::Applied { answer, .. } => answer.version(),
-            _ => None,
-        }
-    }
-
     fn try_orders(
         random: &RandomHistory,
         order: Versions,
@@ -827,6 +847,7 @@ fn follow(random: &RandomHistory) -> (Vec<Contradiction>, History) {
             invoked_at: Instant(*began),
             answered_at: Instant(at),
             result: end.clone().expect("it ends").1,
+            staleness: None,
         };
         let environment = Environment::default();
         seen.extend(history.end(
@@ -876,10 +897,7 @@ fn explains(order: &[&Recorded], keys: &BTreeMap<String, (String, u64)>) -> bool
     };
     let answer = first.answer.as_ref().map(|(_, answered)| &answered.result);
     let versions = match answer {
-        Some(OperationResult::Applied { answer, .. }) => {
-            vec![answer.version().unwrap_or_default()]
-        }
-        Some(_) => vec![0],
+        Some(result) => vec![version_of(result).unwrap_or_default()],
         None => (1..=8).collect(),
     };
     versions.into_iter().any(|version| {

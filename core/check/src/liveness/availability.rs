@@ -11,7 +11,7 @@
 
 use super::health::{Health, Link, times};
 use flotilla_replica::ClientId;
-use flotilla_sim::{ClientEvent, Place, SimEventKind, Step, World};
+use flotilla_sim::{Step, Traffic, World};
 use flotilla_types::{Duration, Instant, NodeId, SmallMap, Term};
 
 /// A leader whose disk hangs transfers leadership within this time.
@@ -21,8 +21,11 @@ const ELECTION_TIMEOUTS: u64 = 10;
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct AvailabilityChecker {
-    /// How many open requests each client began at each time.
-    open: SmallMap<(Instant, ClientId), u32>,
+    /// Since when each connection of a client's pool has waited for a reply.
+    open: SmallMap<(ClientId, u32), Instant>,
+    /// The connections whose server has given up a command since the latest look. They count as
+    /// having waited from the start.
+    failed: Vec<((ClientId, u32), Instant)>,
     /// The leader after the step before, unless it was in the healthy majority.
     faulty_leader: Option<(NodeId, Term)>,
     /// From when on the cluster may need a new leader, and its clients must find that one.
@@ -34,20 +37,25 @@ pub(super) struct AvailabilityChecker {
 }
 
 impl AvailabilityChecker {
-    pub(super) fn observe(&mut self, step: &Step) {
-        let now = step.time;
-        for event in &step.events {
-            match (event.place, &event.kind) {
-                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(_))) => {
-                    *self.open.get_or_default((now, client)) += 1;
+    pub(super) fn observe(&mut self, world: &World, step: &Step) {
+        let pool = world.scenario().clients.pool();
+        for event in step
+            .traffic()
+            .filter(|event| pool.contains(&event.connection))
+        {
+            let connection = (event.client, event.connection);
+            match &event.traffic {
+                Traffic::Sent(_) => {
+                    self.open.get_or_insert_with(connection, || step.time);
                     self.has_clients = true;
                 }
-                (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
-                    if let Some(open) = self.open.get_mut(&(answered.invoked_at, client)) {
-                        *open -= 1;
-                    }
-                    self.open.retain(|_, open| *open > 0);
+                // A server that gives up has not answered. One that sheds load has, and the check
+                // of overload judges that.
+                Traffic::Reply(reply) if is_given_up(reply) => {
+                    self.open.remove(&connection);
+                    self.failed.push((connection, Instant::ZERO));
                 }
+                Traffic::Reply(_) | Traffic::Closed(_) => drop(self.open.remove(&connection)),
                 _ => {}
             }
         }
@@ -65,12 +73,15 @@ impl AvailabilityChecker {
         }
 
         // Only a client that goes through a server belongs to the majority.
-        let mut waiting = self
+        let open = self
             .open
-            .keys()
-            .filter_map(|(began, client)| {
-                let server = world.clients()[client.0 as usize - 1].server()?;
-                Some((*client, server, *began, *health.majority.get(&server)?))
+            .iter()
+            .map(|(connection, began)| (*connection, *began));
+        let mut waiting = open
+            .chain(std::mem::take(&mut self.failed))
+            .filter_map(|((client, _), began)| {
+                let server = world.server_of(client)?;
+                Some((client, server, began, *health.majority.get(&server)?))
             })
             .peekable();
         if waiting.peek().is_none() {
@@ -103,6 +114,11 @@ impl AvailabilityChecker {
                 world.now() > self.owed_from(world, health, *joined) + self.allowed
             })
     }
+}
+
+fn is_given_up(reply: &[u8]) -> bool {
+    let is_shed = reply[1..].starts_with(flotilla_client::OVERLOADED.as_bytes());
+    reply.starts_with(b"-UNCERTAIN") || (reply.starts_with(b"-CLUSTERDOWN") && !is_shed)
 }
 
 /// Tells whether answers can be demanded under the current leader. One outside the healthy majority

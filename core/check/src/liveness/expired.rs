@@ -3,6 +3,7 @@
 //! has no others.
 
 use super::health::{Link, times};
+use crate::string_commands::Reply;
 use bytes::Bytes;
 use flotilla_cache::{Answer, Found, Seen};
 use flotilla_sim::{
@@ -13,7 +14,13 @@ use flotilla_types::{Duration, Instant, NodeId};
 const DATABASE: u32 = 3;
 const PREFIX: &str = "gone";
 /// Replies in RESP2 that name no key.
-const EMPTY_REPLIES: [&[u8]; 4] = [b"$-1\r\n", b"*0\r\n", b":0\r\n", b":-2\r\n"];
+const EMPTY_REPLIES: [&[u8]; 5] = [
+    b"$-1\r\n",
+    b"*0\r\n",
+    b"*1\r\n$-1\r\n",
+    b":0\r\n",
+    b":-2\r\n",
+];
 
 #[derive(Clone, Debug, Default)]
 pub(super) struct Expired {
@@ -60,7 +67,6 @@ fn time_to_live(operation: &Operation) -> Option<Duration> {
         return None;
     };
     let of_one = |operation: &Operation| match operation {
-        Operation::Put { ttl, .. } => *ttl,
         Operation::Redis { command, .. } => Some(Duration::millis(
             command.split_once(" PX ")?.1.parse().ok()?,
         )),
@@ -72,10 +78,15 @@ fn time_to_live(operation: &Operation) -> Option<Duration> {
 fn finds_key(world: &World, answered: &Answered) -> bool {
     let lists_one = |keys: &[Bytes]| keys.iter().any(|key| key.starts_with(PREFIX.as_bytes()));
     let reads_only_expiring = match &*answered.operation {
-        Operation::Get { key, .. } | Operation::GetExpiry { key } => key.starts_with(PREFIX),
-        Operation::GetMany { of, .. } | Operation::Describe { of } => {
-            of.iter().all(|key| key.starts_with(PREFIX))
-        }
+        Operation::Describe { of } => of.iter().all(|key| key.starts_with(PREFIX)),
+        Operation::Redis {
+            command,
+            database: 0,
+            ..
+        } => match &command.words()[1..] {
+            [] => return counts_too_many(world, answered),
+            keys => keys.iter().all(|key| key.starts_with(PREFIX.as_bytes())),
+        },
         Operation::Redis { database, .. } | Operation::Watch { database, .. } => {
             *database == DATABASE
         }
@@ -93,16 +104,20 @@ fn finds_key(world: &World, answered: &Answered) -> bool {
             ..
         } => match found {
             Found::Scanned { keys, .. } => lists_one(keys),
-            Found::Counted { keys } => *keys > persistent_keys(world),
-            Found::Expiry(expiry) => reads_only_expiring && expiry.is_some(),
             Found::Described(all) => reads_only_expiring && all.iter().any(Option::is_some),
             Found::Watched(all) => {
                 reads_only_expiring && all.iter().any(|key| matches!(key, Seen::Version(_)))
             }
             _ => false,
         },
-        other => reads_only_expiring && other.hits_and_misses().0 > 0,
+        _ => false,
     }
+}
+
+/// Tells whether the reply to a `DBSIZE` of database 0 includes a key that expires.
+fn counts_too_many(world: &World, answered: &Answered) -> bool {
+    let reply = answered.result.reply().map(Reply::decode);
+    matches!(reply, Some(Reply::Integer(keys)) if keys.unsigned_abs() > persistent_keys(world))
 }
 
 /// Counts the keys of database 0 that never expire. No client removes one.

@@ -2,7 +2,7 @@
 //! it. The run's end shows that it was repaired. Its answers may be wrong meanwhile, so the other
 //! checks are off from then on.
 
-use flotilla_cache::{Apply, Command, Operation, Query};
+use flotilla_cache::{Apply, Command, Operation};
 use flotilla_replica::Event;
 use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Duration, Instant, NodeId};
@@ -39,11 +39,11 @@ impl Repair {
                         Event::Applied {
                             command:
                                 Command::Apply(Apply {
-                                    operation: Operation::Read(Query::Get { key: read }),
+                                    operation: Operation::Redis(command),
                                     ..
                                 }),
                             ..
-                        } if read == key => {
+                        } if *command.words == ["GET", key.as_str()] => {
                             self.read_at.get_or_insert(step.time);
                         }
                         Event::Diverged { .. } => self.has_noticed = true,

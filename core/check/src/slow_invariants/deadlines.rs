@@ -406,7 +406,7 @@ fn direct_clients(world: &World) -> impl Iterator<Item = &Client> {
     world
         .clients()
         .iter()
-        .filter(|client| client.server().is_none() && !world.has_connected(client.id()))
+        .filter(|client| !world.has_connected(client.id()))
 }
 
 /// Tells whether the client has had its turn. The simulation takes one step in a microsecond, so a

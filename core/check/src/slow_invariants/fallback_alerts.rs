@@ -152,7 +152,7 @@ impl Fallbacks {
         let has_lasted = |seen: &Seen| {
             self.is_timing_unknown || seen.began + BRIEF <= seen.until.min(world.now())
         };
-        if !is_observable(world, kind) || self.seen.get(&(node, kind)).is_some_and(has_lasted) {
+        if !is_observable(kind) || self.seen.get(&(node, kind)).is_some_and(has_lasted) {
             return None;
         }
         let name = kind.name();
@@ -168,7 +168,7 @@ impl Fallbacks {
         }
         let ((node, kind), seen) = self.seen.iter().find(|((node, kind), seen)| {
             world.now() > seen.until + CLEARED_WITHIN
-                && is_observable(world, *kind)
+                && is_observable(*kind)
                 && has_alert(world, *node, *kind)
         })?;
         Some(format!(
@@ -180,13 +180,11 @@ impl Fallbacks {
 }
 
 /// Tells whether the alert is about a fallback, and the run shows each occurrence of that.
-fn is_observable(world: &World, kind: AlertKind) -> bool {
-    match kind {
-        AlertKind::LeaseIneffective | AlertKind::ModelUnavailable => true,
-        // Only Redis clients are told why a write was refused.
-        AlertKind::WritesShed => world.scenario().clients.connections == 0,
-        _ => false,
-    }
+fn is_observable(kind: AlertKind) -> bool {
+    matches!(
+        kind,
+        AlertKind::LeaseIneffective | AlertKind::ModelUnavailable | AlertKind::WritesShed
+    )
 }
 
 fn has_alert(world: &World, node: NodeId, kind: AlertKind) -> bool {

@@ -34,7 +34,7 @@ impl Reads {
                 }
                 ClientEvent::Answered(answered) => {
                     let began = self.began.remove(&(client, answered.invoked_at));
-                    if let Some(index) = read_at(&answered.result)
+                    if let Some(index) = read_at(answered)
                         && let Some(committed) = began.filter(|committed| *committed > index)
                     {
                         let operation = &answered.operation;

@@ -1,22 +1,33 @@
 //! Compares what commands do, and what clients are told, with a naive cache that applies the same
 //! log.
 
+mod commands;
+
 use super::scan_pages;
+use crate::invariants::sent_answer;
 use bytes::Bytes;
-use flotilla_cache::naive::{Incomparable, NaiveCache};
-use flotilla_cache::{Answer, Query, Removed, StampedCommand};
+use commands::Commands;
+use flotilla_cache::naive::{Incomparable, NaiveCache, Reported};
+use flotilla_cache::{Answer, Cache, Command, Found, Query, Removed, StampedCommand};
 use flotilla_raft::Payload;
 use flotilla_replica::{ClientId, Event, Outcome, Request, RequestBody, Response};
 use flotilla_sim::{Address, Payload as Sent, Place, Scenario, SimEventKind, Step, World};
-use flotilla_types::{Index, NodeId, SmallMap};
+use flotilla_types::{Index, LogTime, NodeId, NumberMap, SmallMap};
 
 #[derive(Clone, Debug)]
 pub(crate) struct ReferenceModel {
     naive: NaiveCache,
+    commands: Commands,
+    /// How many entries and typed reads were compared.
+    compared: u64,
     /// The last command that the naive cache applied.
     applied: Index,
-    /// Its newest answers.
-    answers: SmallMap<Index, Answer>,
+    /// The keys that it has changed since the caches were last compared.
+    changed: Vec<Bytes>,
+    /// How many commands it has applied since all keys were compared.
+    since_full_comparison: usize,
+    /// Its newest answers, by their index.
+    answers: NumberMap<Answer>,
     /// Becomes false at the first entry that the naive cache can't follow. Nothing is compared
     /// after that.
     is_comparable: bool,
@@ -27,15 +38,27 @@ pub(crate) struct ReferenceModel {
 /// How many answers and reads are remembered. A server answers soon after it has applied a command.
 const MAX_REMEMBERED: usize = 1_000;
 
+/// Each entry pays for comparing so many keys beside those that it has changed.
+const KEYS_PER_ENTRY: usize = 4;
+
 impl ReferenceModel {
     pub(crate) fn of(scenario: &Scenario) -> ReferenceModel {
         ReferenceModel {
             naive: NaiveCache::new(scenario.server.cache.clone()),
+            commands: Commands::default(),
+            compared: 0,
             applied: Index::ZERO,
-            answers: SmallMap::new(),
+            changed: Vec::new(),
+            since_full_comparison: 0,
+            answers: NumberMap::new(),
             is_comparable: true,
             reads: SmallMap::new(),
         }
+    }
+
+    /// Counts the entries, the reads and the replies to Redis commands that were compared.
+    pub(crate) fn comparisons(&self) -> u64 {
+        self.compared + self.commands.compared
     }
 
     /// Checks a step, and describes the first difference from the naive cache.
@@ -44,7 +67,10 @@ impl ReferenceModel {
         for (position, event) in step.events.iter().enumerate() {
             match (event.place, &event.kind) {
                 (_, SimEventKind::ClusterRecreated { .. }) => {
-                    *self = ReferenceModel::of(world.scenario());
+                    *self = ReferenceModel {
+                        compared: self.comparisons(),
+                        ..ReferenceModel::of(world.scenario())
+                    };
                 }
                 (Place::Node(node), SimEventKind::Replica(Event::Applied { index, .. }))
                     if self.is_comparable && *index > self.applied =>
@@ -54,7 +80,7 @@ impl ReferenceModel {
                         Some(SimEventKind::Replica(Event::KeysRemoved { removed, .. })) => removed,
                         _ => &[],
                     };
-                    if let Some(wrong) = self.apply(world, node, *index, removed) {
+                    if let Some(wrong) = self.apply(world, step, node, *index, removed) {
                         return Some(wrong);
                     }
                     changed = Some(node);
@@ -107,7 +133,7 @@ impl ReferenceModel {
                     let now = replica.log_time(world.node(node).clock().at(step.time));
                     let is_comparable = self.is_comparable && *index == self.applied;
                     let is_current = *index == replica.applied().index;
-                    let is_right = (!is_comparable || self.naive.may_find(&query, now, found))
+                    let is_right = (!is_comparable || self.may_find(&query, now, found))
                         && (!is_current || scan_pages::is_right(replica.cache(), &query, found));
                     if is_right {
                         return None;
@@ -121,24 +147,62 @@ impl ReferenceModel {
         })
     }
 
+    /// Tells whether a read outside the log may have this result at log time `now`.
+    fn may_find(&mut self, query: &Query, now: LogTime, found: &Found) -> bool {
+        let (Query::Redis(commands), Found::Replies(replies)) = (query, found) else {
+            let is_right = self.naive.may_find(query, now, found);
+            self.compared += u64::from(is_right.is_some());
+            return is_right != Some(false);
+        };
+        commands.iter().zip(replies).all(|(command, pieces)| {
+            let reply = || match &pieces[..] {
+                [whole] => Some(whole.clone()),
+                _ => Some(pieces.concat().into()),
+            };
+            self.commands.read(&self.naive, command, now, reply).is_ok()
+        })
+    }
+
     fn apply(
         &mut self,
         world: &World,
+        step: &Step,
         node: NodeId,
         index: Index,
         removed: &[Removed],
     ) -> Option<String> {
-        let log = world.node(node).replica()?.raft().log();
-        let Some(Payload::Command(bytes)) = log.get(index).map(|entry| &entry.payload) else {
+        let replica = world.node(node).replica()?;
+        let entry = replica.raft().log().get(index);
+        let Some(Payload::Command(bytes)) = entry.map(|entry| &entry.payload) else {
             self.is_comparable = false;
             return None;
         };
-
         let stamped = StampedCommand::decode(bytes).ok()?;
         self.applied = index;
-        match self.naive.apply(index.0, &stamped, removed) {
+
+        let remembered = || match &stamped.command {
+            Command::Apply(apply) => {
+                (replica.cache().session(apply.session))?.answer(apply.sequence)
+            }
+            _ => None,
+        };
+        let answer = sent_answer(world, step, index).or_else(remembered);
+        let reported = Reported { removed, answer };
+        let commands = &mut self.commands;
+        let applied = self
+            .naive
+            .apply(index.0, &stamped, reported, &mut |keys, command, reply| {
+                commands.apply(keys, command, reply)
+            });
+
+        match applied {
             Ok(answer) => {
-                self.answers.insert(index, answer);
+                self.compared += 1;
+                self.since_full_comparison += 1;
+                self.changed.extend_from_slice(self.naive.changed_keys());
+                self.changed
+                    .extend(removed.iter().map(|removal| removal.key.clone()));
+                self.answers.insert(index.0, answer);
                 if self.answers.len() > MAX_REMEMBERED {
                     self.answers.pop_first();
                 }
@@ -152,18 +216,17 @@ impl ReferenceModel {
         }
     }
 
-    fn compare(&self, world: &World, node: NodeId) -> Option<String> {
+    /// Compares a server's keys with the naive cache's: always those that have changed, and all of
+    /// them as often as their number allows.
+    fn compare(&mut self, world: &World, node: NodeId) -> Option<String> {
         let replica = world.node(node).replica()?;
-        if !self.is_comparable || replica.applied().index < self.applied {
+        let applied = self.applied;
+        if !self.is_comparable || replica.applied().index < applied {
             return None;
         }
 
         let cache = replica.cache();
         let time = self.naive.time();
-        let live = cache.iter().filter(|(_, cached)| !cached.is_expired(time));
-        let entries =
-            live.map(|(_, cached)| (Bytes::copy_from_slice(cached.key()), cached.versioned()));
-        let applied = self.applied;
         if cache.time() != time {
             let shown = cache.time();
             return Some(format!(
@@ -171,16 +234,31 @@ impl ReferenceModel {
             ));
         }
 
-        let keys: SmallMap<_, _> = entries.collect();
-        let all_keys = keys.keys().chain(self.naive.keys().keys());
-        let differing_key = all_keys
+        let changed = std::mem::take(&mut self.changed);
+        let mut keys = Vec::from_iter(changed.iter().map(|key| &key[..]));
+        if self.since_full_comparison * KEYS_PER_ENTRY >= cache.len() {
+            self.since_full_comparison = 0;
+            keys.extend(cache.iter().map(|(_, cached)| cached.key()));
+            keys.extend(self.naive.keys().keys().map(|key| &key[..]));
+        }
+        let difference = keys
             .into_iter()
-            .find(|key| keys.get(*key) != self.naive.keys().get(*key))?;
-        let found = keys.get(differing_key);
-        let expected = self.naive.keys().get(differing_key);
-        Some(format!(
-            "after entry {applied}, {node} has {differing_key:?} as {found:?}, not {expected:?}"
-        ))
+            .find_map(|key| self.difference(cache, key))?;
+        Some(format!("after entry {applied}, {node} has {difference}"))
+    }
+
+    /// Describes how a key differs from the naive cache's, if that knows it.
+    fn difference(&self, cache: &Cache, key: &[u8]) -> Option<String> {
+        let expected = self.naive.known(key)?;
+        let found = cache.get(key);
+        if found.map(|found| (found.value(), found.version, found.expires))
+            == expected.map(|known| (&known.value[..], known.version, known.expires))
+        {
+            return None;
+        }
+        let key = Bytes::copy_from_slice(key);
+        let found = found.map(|found| found.versioned());
+        Some(format!("{key:?} as {found:?}, not {expected:?}"))
     }
 
     fn compare_answers(&self, world: &World, step: &Step) -> Option<String> {
@@ -199,7 +277,7 @@ impl ReferenceModel {
             let Outcome::Applied { index, answer } = &response.outcome else {
                 return None;
             };
-            if self.answers.get(index)? != answer {
+            if self.answers.get(index.0)? != answer {
                 return Some(format!("{client} is told a wrong answer for entry {index}"));
             }
             None
@@ -239,7 +317,10 @@ mod tests {
 
         while let Some(step) = world.step().filter(|step| step.time < end) {
             if let Some(change) = change.take_if(|_| reference.applied.0 > 0) {
-                let answer = reference.naive.apply(reference.applied.0, &change, &[]);
+                let index = reference.applied.0;
+                let answer =
+                    (reference.naive)
+                        .apply(index, &change, Default::default(), &mut |_, _, _| Ok(()));
                 assert_eq!(answer, Ok(Answer::Configured));
             }
             if let Some(differs) = reference.observe(&world, &step) {
@@ -255,6 +336,6 @@ mod tests {
         assert_eq!(difference(Vec::new()), None);
         let differs = difference(vec![("value_bytes".into(), "20".into())]);
         let differs = differs.expect("the naive cache refuses to append");
-        assert!(differs.contains("has b\"a\" as Some"), "{differs}");
+        assert!(differs.contains("longer than its limit"), "{differs}");
     }
 }

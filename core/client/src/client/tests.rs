@@ -54,7 +54,7 @@ impl Bench {
         bench
     }
 
-    /// Batcher the client one millisecond later. Returns what it sends.
+    /// Calls the client one millisecond later. Returns what it sends.
     fn advance(&mut self, call: impl FnOnce(&mut Client, Instant, &mut Output)) -> Sent {
         self.now = self.now + Duration::millis(1);
         call(&mut self.client, self.now, &mut self.out);

@@ -358,6 +358,10 @@ pub enum BugEffect {
     InvalidationSkipped {
         index: Index,
     },
+    /// An increment in this entry has removed the expiry of its key.
+    ExpiryDropped {
+        index: Index,
+    },
 }
 
 /// Why a server refuses an operator's command.

@@ -205,11 +205,11 @@ impl Replica {
             }
         };
 
+        injected_bugs::touch_if_buggy(&mut self.shared, &query, out);
         if !matches!(
             query,
             Query::Redis(_) | Query::Watch { .. } | Query::Copies(_)
         ) {
-            injected_bugs::touch_if_buggy(&mut self.shared, &query, out);
             self.eviction.record_read(&self.shared, now, &query);
         }
 

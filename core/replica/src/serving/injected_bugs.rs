@@ -8,12 +8,14 @@ use crate::shared::Shared;
 use crate::time::Time;
 use flotilla_cache::{Answer, Applied, Command, Execution, Operation, Query, StampedCommand};
 use flotilla_raft::Role;
+use flotilla_redis::keys_of;
 use flotilla_types::{Index, InjectedBug, Instant};
 
-/// Returns the event for one of the two injected bugs that are in the cache.
+/// Returns the event for an injected bug that is in the cache, or in a Redis command.
 pub(super) fn of_cache(bug: InjectedBug, index: Index) -> Event {
     let effect = match bug {
         InjectedBug::WatchIsBlind => BugEffect::WatchIgnored { index },
+        InjectedBug::CounterLosesExpiry => BugEffect::ExpiryDropped { index },
         _ => BugEffect::TransactionKept { index },
     };
     Event::InjectedBug { bug, effect }
@@ -136,10 +138,12 @@ pub(crate) fn forget_if_buggy(
     out: &mut Effects,
 ) {
     let bug = InjectedBug::RefusalForgotten;
-    let refused = matches!(
-        applied.answer,
-        Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } | Answer::Refused(_)
-    );
+    let refused = match &applied.answer {
+        Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } | Answer::Refused(_) => true,
+        // An error, or the nil of a `SET` whose condition does not hold.
+        Answer::Reply(reply) => reply.starts_with(b"-") || reply.starts_with(b"$-1"),
+        _ => false,
+    };
     if let Command::Apply(apply) = command
         && refused
         && applied.execution == Execution::Done
@@ -158,15 +162,15 @@ pub(crate) fn touch_if_buggy(shared: &mut Shared, query: &Query, out: &mut Effec
         return;
     }
 
-    if query
-        .keys()
-        .iter()
-        .any(|key| shared.cache.get(key).is_some())
-    {
+    let keys = match query {
+        Query::Redis(commands) => commands.iter().flat_map(keys_of).collect(),
+        typed => Vec::from_iter(typed.keys()),
+    };
+    if keys.iter().any(|key| shared.cache.get(key).is_some()) {
         let effect = BugEffect::ReadCountedAlone;
         out.events.push(Event::InjectedBug { bug, effect });
     }
-    for key in query.keys() {
+    for key in keys {
         shared.cache.touch_unlogged(key);
     }
 }

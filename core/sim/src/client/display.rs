@@ -2,14 +2,11 @@
 //! that the playground can show them. Recordings and simulated connections use this.
 
 use super::ClientEvent;
-use crate::scenario::{Operation, ReadPath};
+use crate::scenario::{CommandLine, Operation, ReadPath};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Command, Found, Query, RedisCommand};
 use flotilla_client::{CallError, CallResult, Event, Reply};
 use flotilla_replica::{Consistency, Outcome, RequestBody};
-
-/// The most bytes that are shown of a command's argument.
-pub const WORD_BYTES: usize = 256;
 
 /// Converts an event of the protocol. Returns `None` for an answer, which the caller handles.
 pub(crate) fn event(event: Event) -> Option<ClientEvent> {
@@ -27,8 +24,8 @@ pub(crate) fn operations(body: &RequestBody) -> Vec<Operation> {
     use flotilla_cache::Operation::{Read, Series};
     match body {
         RequestBody::Command(Command::Apply(apply)) => match &apply.operation {
-            Series(series) => series.iter().map(operation).collect(),
-            one => vec![operation(one)],
+            Series(series) => series.iter().map(logged).collect(),
+            one => vec![logged(one)],
         },
         RequestBody::Command(_) => Vec::new(),
         RequestBody::Read {
@@ -47,6 +44,16 @@ pub(crate) fn operations(body: &RequestBody) -> Vec<Operation> {
         }
         RequestBody::Read { query, .. } => vec![operation(&Read(query.clone()))],
     }
+}
+
+/// Converts an operation that goes through the log, as a read does if it follows a write.
+fn logged(request: &flotilla_cache::Operation) -> Operation {
+    let mut shown = operation(request);
+    let is_read = shown.read().is_some();
+    if is_read && let Operation::Redis { path, .. } = &mut shown {
+        *path = ReadPath::Log;
+    }
+    shown
 }
 
 /// Converts an operation for display. One that is not a Redis command is described in words.
@@ -69,22 +76,23 @@ pub fn operation(request: &flotilla_cache::Operation) -> Operation {
 }
 
 fn redis(command: &RedisCommand, path: ReadPath) -> Operation {
-    let words = command
-        .words
-        .iter()
-        .map(|word| &word[..word.len().min(WORD_BYTES)]);
     Operation::Redis {
-        command: flotilla_redis::join_line(words),
+        command: CommandLine::of(command.words.clone()),
         database: command.database.into(),
         node: None,
         path,
     }
 }
 
-/// Splits an outcome into a result for each operation, or for the first ones. Returns `None` if the
-/// client must retry.
-pub(crate) fn results(outcome: Outcome) -> Option<Vec<CallResult>> {
+/// Splits the outcome of `count` operations into a result for each, or for the first ones. Returns
+/// `None` if the client must retry.
+pub(crate) fn results(outcome: Outcome, count: usize) -> Option<Vec<CallResult>> {
     let (index, answers) = match outcome {
+        Outcome::Refused(refusal)
+        | Outcome::Applied {
+            answer: Answer::Refused(refusal),
+            ..
+        } => return Some(vec![Err(CallError::Refused(refusal)); count]),
         Outcome::Applied {
             index,
             answer: Answer::Series(replies),
@@ -112,7 +120,6 @@ pub(crate) fn results(outcome: Outcome) -> Option<Vec<CallResult>> {
                 staleness,
             })]);
         }
-        Outcome::Refused(refusal) => return Some(vec![Err(CallError::Refused(refusal))]),
         Outcome::NotLeader { .. } | Outcome::Busy(_) | Outcome::Unknown => return None,
     };
 

@@ -3,46 +3,30 @@
 use super::Answered;
 use crate::scenario::{Operation, ReadPath};
 use bytes::Bytes;
-use flotilla_cache::{Answer, Found, Query, Refusal, VersionedValue};
+use flotilla_cache::{Answer, Found, Query, Refusal};
 use flotilla_client::{Call, CallError, CallResult, Reply};
-use flotilla_redis::Value;
-use flotilla_replica::{Consistency, Staleness};
+use flotilla_redis::{Value, Version};
+use flotilla_replica::Consistency;
 use serde::Serialize;
 
 /// How an operation of a simulated client ended.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub enum OperationResult {
     Applied {
-        /// The index of its log entry. For a request that was sent twice, it is the later one.
+        /// The index of its log entry, or of the state that it has read. For a request that is in
+        /// the log twice, it may be the later one.
         index: u64,
-        /// The answer. Results of reads and refusals have variants of their own.
+        /// The answer, such as the reply to a Redis command. Refusals and listings have variants of
+        /// their own.
         answer: Answer,
     },
     Refused(Refusal),
-    Found {
-        /// `None` if the key is absent.
-        value: Option<Bytes>,
-        /// The log index of the state that was read.
-        index: u64,
-        /// How outdated the state may be. Only stale reads have it.
-        staleness: Option<Staleness>,
-    },
-    FoundMany {
-        /// The values, in the order of the request.
-        values: Vec<Option<Bytes>>,
-        /// The log index of the state that was read.
-        index: u64,
-        /// How outdated the state may be. Only stale reads have it.
-        staleness: Option<Staleness>,
-    },
     Listed {
         keys: Vec<Bytes>,
         /// Whether more keys follow the last one.
         more: bool,
         /// The log index of the state that was read.
         index: u64,
-        /// How outdated the state may be. Only stale reads have it.
-        staleness: Option<Staleness>,
     },
     /// No answer came before the client's deadline.
     GivenUp {
@@ -54,11 +38,7 @@ pub enum OperationResult {
 impl OperationResult {
     pub(super) fn of(result: CallResult) -> OperationResult {
         match result {
-            Ok(Reply::Found {
-                index,
-                found,
-                staleness,
-            }) => of_found(found, index.0, staleness),
+            Ok(Reply::Found { index, found, .. }) => of_found(found, index.0),
             Ok(Reply::Applied { index, answer }) => of_answer(index.0, answer),
             Err(CallError::Refused(refusal)) => OperationResult::Refused(refusal),
             Err(CallError::SessionExpired { session }) => {
@@ -75,91 +55,76 @@ impl OperationResult {
         }
     }
 
-    /// Returns how many keys a read found, and how many it did not find.
-    pub fn hits_and_misses(&self) -> (u64, u64) {
-        let (keys, found) = match self {
-            OperationResult::Found { value, .. } => (1, usize::from(value.is_some())),
-            OperationResult::FoundMany { values, .. } => {
-                (values.len(), values.iter().flatten().count())
-            }
-            _ => (0, 0),
-        };
-        (found as u64, (keys - found) as u64)
+    /// Returns the encoded reply, if this is the result of one Redis command.
+    #[must_use]
+    pub fn reply(&self) -> Option<&Bytes> {
+        match self {
+            OperationResult::Applied {
+                answer: Answer::Reply(reply),
+                ..
+            } => Some(reply),
+            _ => None,
+        }
     }
 }
 
 impl Answered {
-    /// Returns how many keys a read found, and how many it did not find. Of Redis commands, `GET`
-    /// and `MGET` count.
+    /// Returns the values that a `GET` or an `MGET` has found, with `None` for an absent key.
+    /// Returns `None` for another operation, and for an error.
+    #[must_use]
+    pub fn values(&self) -> Option<Vec<Option<Bytes>>> {
+        if !matches!(self.operation.redis_command()?.name, "get" | "mget") {
+            return None;
+        }
+        let values = match Value::decode(&mut &self.result.reply()?[..])? {
+            Value::Array(items) => items,
+            value => vec![value],
+        };
+        let values = values.into_iter().map(|value| match value {
+            Value::Bulk(value) => Some(Some(value)),
+            Value::Nil => Some(None),
+            _ => None,
+        });
+        values.collect()
+    }
+
+    /// Returns how many keys a `GET` or an `MGET` has found, and how many it did not find.
     #[must_use]
     pub fn hits_and_misses(&self) -> (u64, u64) {
-        let OperationResult::Applied {
-            answer: Answer::Reply(reply),
-            ..
-        } = &self.result
-        else {
-            return self.result.hits_and_misses();
-        };
-        let name = self.operation.redis_command().map(|row| row.name);
-        if !matches!(name, Some("get" | "mget")) {
-            return (0, 0);
-        }
-
-        let values = match Value::decode(&mut &reply[..]) {
-            Some(Value::Array(items)) => items,
-            value => Vec::from_iter(value),
-        };
-        let hits = values
-            .iter()
-            .filter(|value| matches!(value, Value::Bulk(_)));
-        let misses = values.iter().filter(|value| matches!(value, Value::Nil));
-        (hits.count() as u64, misses.count() as u64)
+        let values = self.values().unwrap_or_default();
+        let hits = values.iter().flatten().count();
+        (hits as u64, (values.len() - hits) as u64)
     }
 }
 
 fn of_answer(index: u64, answer: Answer) -> OperationResult {
     match answer {
-        Answer::Found(found) => of_found(found, index, None),
+        Answer::Found(found) => of_found(found, index),
         Answer::Refused(refusal) => OperationResult::Refused(refusal),
         answer => OperationResult::Applied { index, answer },
     }
 }
 
-fn of_found(found: Found, index: u64, staleness: Option<Staleness>) -> OperationResult {
-    let value = |entry: Option<VersionedValue>| entry.map(|entry| entry.value);
-    match found {
-        Found::Value(entry) => OperationResult::Found {
-            value: value(entry),
-            index,
-            staleness,
-        },
-        Found::Values(entry) => OperationResult::FoundMany {
-            values: entry.into_iter().map(value).collect(),
-            index,
-            staleness,
-        },
-        Found::Page { keys, more } => OperationResult::Listed {
-            keys: keys.into_iter().map(|(key, _)| key).collect(),
-            more,
-            index,
-            staleness,
-        },
-        Found::Replies(replies) if replies.len() == 1 => OperationResult::Applied {
-            index,
-            answer: Answer::Reply(replies[0].concat().into()),
-        },
-        found @ (Found::Expiry(_)
-        | Found::Replies(_)
-        | Found::Watched(_)
-        | Found::Copies(_)
-        | Found::Settings(..)
-        | Found::Described(_)
-        | Found::Counted { .. }
-        | Found::Scanned { .. }) => {
-            let answer = Answer::Found(found);
-            OperationResult::Applied { index, answer }
+fn of_found(found: Found, index: u64) -> OperationResult {
+    let answer = match found {
+        Found::Page { keys, more } => {
+            let keys = keys.into_iter().map(|(key, _)| key).collect();
+            return OperationResult::Listed { keys, more, index };
         }
-    }
+        Found::Replies(mut replies) if replies.len() == 1 => {
+            Answer::Reply(match &mut replies[0][..] {
+                [whole] => std::mem::take(whole),
+                pieces => pieces.concat().into(),
+            })
+        }
+        // The recordings of early releases have typed reads, which are shown as `GET`.
+        Found::Value(cached) => {
+            let value = Value::from(cached.map(|cached| cached.value));
+            Answer::Reply(value.encoded(Version::Resp2))
+        }
+        found => Answer::Found(found),
+    };
+    OperationResult::Applied { index, answer }
 }
 
 pub(super) fn call(operation: &Operation) -> Call {

@@ -19,13 +19,13 @@ impl Bench {
             ..ClientConfig::default()
         };
         Bench {
-            client: Client::new(ClientId(1), &config, 3, Rng::new(1), false),
+            client: Client::new(ClientId(1), &config, 3, Rng::new(1)),
             now: Instant::ZERO,
             out: ClientOutput::default(),
         }
     }
 
-    /// Batcher the client one millisecond later and returns the requests that it sends.
+    /// Calls the client one millisecond later and returns the requests that it sends.
     fn call(&mut self, call: impl FnOnce(&mut Client, Instant, &mut ClientOutput)) -> Vec<Request> {
         self.now = self.now + Duration::millis(1);
         call(&mut self.client, self.now, &mut self.out);

@@ -7,7 +7,7 @@ use crate::client::{Client, ClientOutput, display};
 use crate::network::{Address, Network};
 use crate::node::Node;
 use crate::node::input_queue::PastPause;
-use crate::scenario::{Action, MAX_CONNECTIONS, ReadPath};
+use crate::scenario::{Action, ReadPath, Scenario};
 use bytes::Bytes;
 use flotilla_cache::Notice;
 use flotilla_client::{
@@ -17,7 +17,7 @@ use flotilla_client::{
 use flotilla_redis::split_line;
 use flotilla_replica::monitoring::ClientWrites;
 use flotilla_replica::{ClientId, Consistency, PeerReport, Response};
-use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, SmallSet};
+use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, StableHash};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
 const FIRST_REQUEST: u64 = 1 << 32;
@@ -50,8 +50,6 @@ pub(crate) struct ClientConnections {
     shown: SmallMap<u64, Vec<CallId>>,
     /// The responses that the client has not shown yet.
     responses: Vec<Response>,
-    /// The requests that the server has answered by itself, until the leader's reply arrives.
-    answered_locally: SmallSet<u64>,
 }
 
 /// The server's side of a client's connections. It ends with the server's process.
@@ -127,16 +125,13 @@ fn node_of(nodes: &[Node], server: NodeId) -> &Node {
 }
 
 impl ClientConnections {
-    pub(super) fn new(
-        client: ClientId,
-        rng: Rng,
-        has_reliable_links: bool,
-        seed: u64,
-    ) -> ClientConnections {
+    pub(super) fn new(client: ClientId, scenario: &Scenario) -> ClientConnections {
+        let seed = scenario.seed;
+        let stream = StableHash::of(seed).text("connections").number(client.0);
         ClientConnections {
             client,
-            rng,
-            has_reliable_links,
+            rng: Rng::new(stream.finish()),
+            has_reliable_links: scenario.has_reliable_links(),
             seed,
             pinned_server: None,
             last_server: None,
@@ -145,10 +140,9 @@ impl ClientConnections {
             serving: None,
             runs: Vec::new(),
             programs: SmallMap::new(),
-            last_program: MAX_CONNECTIONS,
+            last_program: scenario.clients.pool().end - 1,
             shown: SmallMap::new(),
             responses: Vec::new(),
-            answered_locally: SmallSet::new(),
         }
     }
 
@@ -183,10 +177,6 @@ impl ClientConnections {
         self.last_server
     }
 
-    pub(super) fn has_open_request(&self, request: u64) -> bool {
-        self.shown.contains_key(&request) || self.answered_locally.contains(&request)
-    }
-
     pub(super) fn state(&self, connection: u32) -> Option<ConnectionState> {
         Some(self.serving.as_ref()?.sockets.get(&connection)?.state)
     }
@@ -214,7 +204,7 @@ impl ClientConnections {
                     self.pinned_server = node;
                 }
                 self.connect(nodes)?;
-                self.send(connection, lines, events);
+                self.send(connection, split_lines(lines), events);
             }
             Action::Close {
                 connection,
@@ -323,7 +313,7 @@ impl ClientConnections {
         of_programs.chain(of_server).chain(end).min()
     }
 
-    pub(super) fn is_due(&self, now: Instant, nodes: &[Node]) -> bool {
+    pub(super) fn is_due(&self, now: Instant, nodes: &[Node], client: &Client) -> bool {
         let has_work = |serving: &Serving| {
             let node = node_of(nodes, serving.server);
             if node.input_queue().is_in_long_step() {
@@ -336,6 +326,7 @@ impl ClientConnections {
         self.serving.as_ref().is_some_and(has_work)
             || !nodes.iter().map(run_of).eq(self.runs.iter().copied())
             || self.deadline(nodes).is_some_and(|due| due <= now)
+            || client.needs_connection()
     }
 
     /// Notices which servers have ended, and lets the programs act.
@@ -428,7 +419,7 @@ impl ClientConnections {
                 }
             }
             Move::Send { lines, ends_input } => {
-                self.send(number, &lines, events);
+                self.send(number, split_lines(&lines), events);
                 if ends_input {
                     self.end_input(number, events);
                 }
@@ -497,8 +488,27 @@ impl ClientConnections {
         ConnectionEvent::new(self.client, connection, traffic)
     }
 
+    /// Sends the queued commands for which the client's pool has idle connections, if a server
+    /// runs. Returns whether there were any.
+    pub(super) fn send_pooled(
+        &mut self,
+        now: Instant,
+        nodes: &[Node],
+        client: &mut Client,
+        out: &mut ClientOutput,
+        events: &mut Vec<ConnectionEvent>,
+    ) -> bool {
+        if !client.needs_connection() || self.connect(nodes).is_err() {
+            return false;
+        }
+        while let Some((number, commands)) = client.next_commands(now, out) {
+            self.send(number, commands, events);
+        }
+        true
+    }
+
     /// Sends commands on a connection, and opens it if needed. Does nothing after a half-close.
-    fn send(&mut self, number: u32, lines: &[String], events: &mut Vec<ConnectionEvent>) {
+    fn send(&mut self, number: u32, commands: Vec<Vec<Bytes>>, events: &mut Vec<ConnectionEvent>) {
         let Some(serving) = &mut self.serving else {
             return;
         };
@@ -534,8 +544,6 @@ impl ClientConnections {
             return;
         }
 
-        let commands = lines.iter().filter_map(|line| split_line(line.as_bytes()));
-        let commands = Vec::from_iter(commands.filter(|words| !words.is_empty()));
         traffic.extend(commands.iter().cloned().map(Traffic::Sent));
         socket.unanswered += commands.len();
         serving.inputs.push(Input::Commands(socket.id, commands));
@@ -601,10 +609,7 @@ impl ClientConnections {
         let server_time = node.clock().at(now);
         if serving.seen_changes != Some(node.changes()) {
             serving.seen_changes = Some(node.changes());
-            for response in connections.local_answers(replica) {
-                self.answered_locally.insert(response.id);
-                self.responses.push(response);
-            }
+            self.responses.extend(connections.local_answers(replica));
             connections.follow(server_time, replica, notices);
         }
         if node.input_queue().is_paused() {
@@ -624,7 +629,6 @@ impl ClientConnections {
                 Input::LongStep(began, ended) => connections.on_step(began, ended),
                 Input::LongStepOfPeer => connections.on_long_step_of_peer(server_time),
                 Input::Response(from, response) => {
-                    self.answered_locally.remove(&response.id);
                     self.responses.push(response.clone());
                     connections.on_response(server_time, from, response);
                 }
@@ -721,14 +725,6 @@ impl ClientConnections {
         client: &mut Client,
         out: &mut ClientOutput,
     ) {
-        for response in self.responses.drain(..) {
-            if let Some(results) = display::results(response.outcome)
-                && let Some(calls) = self.shown.remove(&response.id)
-            {
-                client.show_answered(now, calls, results, false, out);
-            }
-        }
-
         let connections = self
             .serving
             .as_mut()
@@ -738,6 +734,17 @@ impl ClientConnections {
                 .as_ref()
                 .is_some_and(|connections| connections.client().awaits(id))
         };
+
+        // A response that makes the server retry ends no operation.
+        for response in self.responses.drain(..) {
+            if !is_awaited(response.id)
+                && let Some(count) = self.shown.get(&response.id).map(Vec::len)
+                && let Some(results) = display::results(response.outcome, count)
+                && let Some(calls) = self.shown.remove(&response.id)
+            {
+                client.show_answered(now, calls, results, false, out);
+            }
+        }
         for id in Vec::from_iter(self.shown.keys().copied().filter(|id| !is_awaited(*id))) {
             let calls = self.shown.remove(&id).unwrap_or_default();
             client.show_answered(now, calls, Vec::new(), true, out);
@@ -758,6 +765,11 @@ impl ClientConnections {
             out.requests.push((to, request));
         }
     }
+}
+
+fn split_lines(lines: &[String]) -> Vec<Vec<Bytes>> {
+    let commands = lines.iter().filter_map(|line| split_line(line.as_bytes()));
+    commands.filter(|words| !words.is_empty()).collect()
 }
 
 fn consistency(path: ReadPath) -> Consistency {

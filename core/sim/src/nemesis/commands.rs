@@ -120,7 +120,7 @@ fn command(level: Level, path: ReadPath, rng: &mut Rng) -> Operation {
         ReadPath::default()
     };
     Operation::Redis {
-        command,
+        command: command.into(),
         database: 1 + u32::from(rng.chance(100_000)),
         node: None,
         path,

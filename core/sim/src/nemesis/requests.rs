@@ -4,8 +4,9 @@
 use super::{pick, targeted_faults};
 use crate::client::Client;
 use crate::node::Node;
-use crate::scenario::{Action, Operation, ReadPath};
+use crate::scenario::{Action, CommandLine, Operation, ReadPath};
 use crate::world::World;
+use flotilla_redis::{COMMANDS, Command, Family, Run, random_word};
 use flotilla_replica::ClientId;
 use flotilla_types::{Duration, NodeId, Rng};
 
@@ -29,7 +30,7 @@ pub(super) fn draw(world: &World, lease_reads: bool, rng: &mut Rng) -> Action {
 /// Returns the clients that run no Redis applications.
 pub(super) fn typed_clients(world: &World) -> impl Iterator<Item = &Client> {
     let clients = world.clients().iter();
-    clients.filter(|client| !world.has_connected(client.id()))
+    clients.filter(|client| client.uses_pool() || !world.has_connected(client.id()))
 }
 
 /// Returns a final write for each typed client. It must succeed, because all faults are over.
@@ -117,7 +118,8 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
         _ => None,
     };
 
-    match rng.below(19) {
+    match rng.below(23) {
+        19.. => string_command(world, rng),
         18 => transaction(world, rng),
         17 => Operation::Describe {
             of: vec![any_key(rng), text_key(rng)],
@@ -157,6 +159,31 @@ fn operation(world: &World, lease_reads: bool, rng: &mut Rng) -> Operation {
             path,
         },
     }
+}
+
+/// Draws any string, counter or expiry command, with any of its options.
+fn string_command(world: &World, rng: &mut Rng) -> Operation {
+    let is_drawn = |row: &&Command| match row.family {
+        // The checks lack its meaning, so they would stop judging its key.
+        Family::String => row.name != "incrbyfloat",
+        Family::Generic => [
+            "expire", "ttl", "persist", "del", "unlink", "exists", "touch",
+        ]
+        .iter()
+        .any(|name| row.name.contains(name)),
+        _ => false,
+    };
+    let rows = COMMANDS.iter().filter(is_drawn);
+    let rows = rows.filter(|row| matches!(row.run, Run::Read(_) | Run::Write(_)));
+    let row = pick(rng, &Vec::from_iter(rows)).expect("the table has such commands");
+
+    let words = row.random(rng, &mut |name, rng| match name {
+        "key" => any_key(rng),
+        "unix-seconds" => (1 + calendar_time(world, rng).0 / 1_000_000).to_string(),
+        "unix-milliseconds" => (1 + calendar_time(world, rng).0 / 1_000).to_string(),
+        _ => random_word(name, rng),
+    });
+    Operation::redis(CommandLine::of(words.into()))
 }
 
 /// Draws the prefix of the keys to list. It never covers the keys of applications.

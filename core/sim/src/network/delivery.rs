@@ -150,15 +150,14 @@ impl World {
     /// Returns the machine whose links an address uses. A client that goes through a server shares
     /// that server's links.
     pub(super) fn machine(&self, address: Address, payload: &Payload) -> Address {
-        let Address::Client(id) = address else {
+        let Address::Client(_) = address else {
             return address;
         };
-        let of_connections = match payload {
+        let server = match payload {
             Payload::Request(request) => self.server_of_request(request.client, request.id),
             Payload::Response(response) => self.server_of_request(response.client, response.id),
             Payload::Peer(_) | Payload::Question(_) | Payload::Advice(_) => None,
         };
-        let server = of_connections.or(self.clients[id.0 as usize - 1].server());
         server.map_or(address, Address::Node)
     }
 

@@ -115,8 +115,11 @@ impl World {
     }
 
     pub(super) fn show_response(&mut self, response: Response) {
-        if let Some(results) = results(response.outcome) {
-            self.end_request((response.client, response.id), results, false);
+        let key = (response.client, response.id);
+        let open = self.playback().requests.get(&key);
+        let count = open.map_or(0, |open| open.calls.len());
+        if let Some(results) = results(response.outcome, count) {
+            self.end_request(key, results, false);
         }
     }
 

@@ -1,4 +1,5 @@
-//! A request of the cache, written as the Redis command that does the same.
+//! Translates a typed operation of the cache into the Redis command that does the same. Simulated
+//! clients send that command, and the playground shows it for the typed entries of older logs.
 //!
 //! The cache's own `Display` describes operations in words. It can't change, because stored
 //! fingerprints contain its output.
@@ -10,6 +11,84 @@ use flotilla_cache::{Condition, Expiry, Operation, Query, RedisCommand, TimeToLi
 /// How many requests of a batch are written out.
 const MAX_REQUESTS: usize = 3;
 
+/// Returns the words of the equivalent Redis command, if there is one.
+pub(crate) fn redis_words(operation: &Operation) -> Option<Vec<Bytes>> {
+    Some(match operation {
+        Operation::Put { key, value, ttl } => set(key, value, Condition::Always, after(*ttl)),
+        Operation::PutWhen {
+            key,
+            value,
+            when,
+            expiry,
+        } => set(key, value, *when, *expiry),
+        Operation::CompareAndSwap {
+            key,
+            expected: None,
+            value,
+            ttl,
+        } => set(key, value, Condition::IfAbsent, after(*ttl)),
+        Operation::Delete { key } => command("DEL", [key]),
+        Operation::Append { key, value } => command("APPEND", [key, value]),
+        Operation::Increment { key, by: 1 } => command("INCR", [key]),
+        Operation::Increment { key, by } => command("INCRBY", [key, &by.to_string().into()]),
+        Operation::Touch { key, ttl: None } => command("PERSIST", [key]),
+        Operation::Touch {
+            key,
+            ttl: Some(ttl),
+        } => {
+            let (name, amount) = in_unit(ttl.0, ["EXPIRE", "PEXPIRE"]);
+            command(name, [key, &amount])
+        }
+        Operation::ExpireAt { key, at } => {
+            let (name, amount) = in_unit(at.0, ["EXPIREAT", "PEXPIREAT"]);
+            command(name, [key, &amount])
+        }
+        Operation::Read(Query::Get { key }) => command("GET", [key]),
+        Operation::Read(Query::GetMany { keys }) => command("MGET", keys),
+        Operation::Read(Query::Expiry { key }) => command("PEXPIRETIME", [key]),
+        Operation::Read(Query::Count) => command("DBSIZE", []),
+        _ => return None,
+    })
+}
+
+fn command<'a>(name: &'static str, arguments: impl IntoIterator<Item = &'a Bytes>) -> Vec<Bytes> {
+    let arguments = arguments.into_iter().cloned();
+    [name.into()].into_iter().chain(arguments).collect()
+}
+
+fn set(key: &Bytes, value: &Bytes, when: Condition, expiry: Expiry) -> Vec<Bytes> {
+    let mut words = command("SET", [key, value]);
+    match when {
+        Condition::Always => {}
+        Condition::IfAbsent => words.push("NX".into()),
+        Condition::IfPresent => words.push("XX".into()),
+    }
+
+    let (option, amount) = match expiry {
+        Expiry::Never => return words,
+        Expiry::Kept => return [words, vec!["KEEPTTL".into()]].concat(),
+        Expiry::After(ttl) => in_unit(ttl.0, ["EX", "PX"]),
+        // SET refuses the time 0.
+        Expiry::At(at) => in_unit(at.0.max(1), ["EXAT", "PXAT"]),
+    };
+    words.extend([option.into(), amount]);
+    words
+}
+
+fn after(ttl: Option<TimeToLive>) -> Expiry {
+    ttl.map_or(Expiry::Never, Expiry::After)
+}
+
+/// Picks the keyword and the amount for a time: in seconds if whole, or else rounded up to
+/// milliseconds, the smallest unit of Redis.
+fn in_unit(micros: u64, [seconds, millis]: [&'static str; 2]) -> (&'static str, Bytes) {
+    let (keyword, amount) = match micros % 1_000_000 {
+        0 => (seconds, micros / 1_000_000),
+        _ => (millis, micros.div_ceil(1_000)),
+    };
+    (keyword, amount.to_string().into())
+}
+
 /// Displays a request like `SET color blue`. A request that Redis has no command for is written in
 /// words.
 #[derive(Clone, Copy, Debug)]
@@ -17,46 +96,19 @@ pub struct AsCommand<'a>(pub &'a Operation);
 
 impl Display for AsCommand<'_> {
     fn fmt(&self, f: &mut Formatter<'_>) -> Result {
+        if let Some(words) = redis_words(self.0) {
+            return RedisCommand::new(words).fmt(f);
+        }
+
         match self.0 {
-            Operation::Put { key, value, ttl } => {
-                set(f, key, value, Condition::Always, after(*ttl))
-            }
-            Operation::PutWhen {
-                key,
-                value,
-                when,
-                expiry,
-            } => set(f, key, value, *when, *expiry),
-            Operation::CompareAndSwap {
-                key,
-                expected: None,
-                value,
-                ttl,
-            } => set(f, key, value, Condition::IfAbsent, after(*ttl)),
             Operation::CompareAndSwap {
                 key,
                 expected: Some(version),
                 value,
                 ttl,
             } => {
-                set(f, key, value, Condition::Always, after(*ttl))?;
-                write!(f, " if its version is {version}")
-            }
-            Operation::Delete { key } => command(f, "DEL", [key]),
-            Operation::Append { key, value } => command(f, "APPEND", [key, value]),
-            Operation::Increment { key, by: 1 } => command(f, "INCR", [key]),
-            Operation::Increment { key, by } => command(f, "INCRBY", [key, &by.to_string().into()]),
-            Operation::Touch { key, ttl: None } => command(f, "PERSIST", [key]),
-            Operation::Touch {
-                key,
-                ttl: Some(ttl),
-            } => {
-                let (name, amount) = in_unit(ttl.0, ["EXPIRE", "PEXPIRE"]);
-                command(f, name, [key, &amount.to_string().into()])
-            }
-            Operation::ExpireAt { key, at } => {
-                let (name, amount) = in_unit(at.0, ["EXPIREAT", "PEXPIREAT"]);
-                command(f, name, [key, &amount.to_string().into()])
+                let set = RedisCommand::new(set(key, value, Condition::Always, after(*ttl)));
+                write!(f, "{set} if its version is {version}")
             }
             Operation::Configure(settings) => {
                 f.write_str("CONFIG SET")?;
@@ -68,79 +120,21 @@ impl Display for AsCommand<'_> {
             Operation::RaiseLevel(level) if *level > flotilla_cache::FOUNDED => {
                 write!(f, "CONFIG SET level {level}")
             }
-            Operation::Read(query) => read(f, query),
+            Operation::Read(Query::Watch { keys, .. }) => {
+                RedisCommand::new(command("WATCH", keys)).fmt(f)
+            }
+            Operation::Read(Query::Settings) => f.write_str("CONFIG GET cache.*"),
+            Operation::Read(Query::Scan { after, limit }) => {
+                write!(f, "SCAN {} COUNT {limit}", after.0)
+            }
+            Operation::Read(query) => query.fmt(f),
             Operation::Batch(all) => {
                 f.write_str("batch: ")?;
                 several(f, all)
             }
             Operation::Series(all) => several(f, all),
-            Operation::Redis(_)
-            | Operation::RaiseLevel(_)
-            | Operation::Subscriptions(_)
-            | Operation::Unchanged { .. }
-            | Operation::Expect { .. } => self.0.fmt(f),
+            other => other.fmt(f),
         }
-    }
-}
-
-fn read(f: &mut Formatter<'_>, query: &Query) -> Result {
-    match query {
-        Query::Get { key } => command(f, "GET", [key]),
-        Query::GetMany { keys } => command(f, "MGET", keys),
-        Query::Watch { keys, .. } => command(f, "WATCH", keys),
-        Query::Expiry { key } => command(f, "PEXPIRETIME", [key]),
-        Query::Count => f.write_str("DBSIZE"),
-        Query::Settings => f.write_str("CONFIG GET cache.*"),
-        Query::Scan { after, limit } => write!(f, "SCAN {} COUNT {limit}", after.0),
-        Query::Redis(_) | Query::List { .. } | Query::Describe { .. } | Query::Copies(_) => {
-            query.fmt(f)
-        }
-    }
-}
-
-fn command<'a>(
-    f: &mut Formatter<'_>,
-    name: &'static str,
-    arguments: impl IntoIterator<Item = &'a Bytes>,
-) -> Result {
-    let words = [name.into()]
-        .into_iter()
-        .chain(arguments.into_iter().cloned());
-    RedisCommand::new(words.collect()).fmt(f)
-}
-
-fn set(
-    f: &mut Formatter<'_>,
-    key: &Bytes,
-    value: &Bytes,
-    when: Condition,
-    expiry: Expiry,
-) -> Result {
-    command(f, "SET", [key, value])?;
-    f.write_str(match when {
-        Condition::Always => "",
-        Condition::IfAbsent => " NX",
-        Condition::IfPresent => " XX",
-    })?;
-    let (option, amount) = match expiry {
-        Expiry::Never => return Ok(()),
-        Expiry::Kept => return f.write_str(" KEEPTTL"),
-        Expiry::After(ttl) => in_unit(ttl.0, ["EX", "PX"]),
-        Expiry::At(at) => in_unit(at.0, ["EXAT", "PXAT"]),
-    };
-    write!(f, " {option} {amount}")
-}
-
-fn after(ttl: Option<TimeToLive>) -> Expiry {
-    ttl.map_or(Expiry::Never, Expiry::After)
-}
-
-/// Picks the keyword and the amount for a time: in seconds if whole, or else in milliseconds, the
-/// smallest unit of Redis.
-fn in_unit(micros: u64, [seconds, millis]: [&'static str; 2]) -> (&'static str, u64) {
-    match micros % 1_000_000 {
-        0 => (seconds, micros / 1_000_000),
-        _ => (millis, micros.div_ceil(1_000)),
     }
 }
 

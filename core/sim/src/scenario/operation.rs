@@ -1,13 +1,15 @@
-//! The requests of clients, as a scenario writes them.
+//! The requests of clients, as a scenario writes them. A client sends a Redis command for each one
+//! that has an equivalent: see [`Operation::sent`].
 
 use super::action::{Action, ReadPath};
+use super::as_command::redis_words;
 use super::model::bounds;
 use super::schema::{
     self, FieldError, FieldKind, FieldValue, ReadError, Row, Verb, Written, described, table,
 };
 use super::validate::check_text;
 use super::value::Value;
-use super::{AsCommand, TimeSpan};
+use super::{AsCommand, CommandLine, TimeSpan};
 use bytes::Bytes;
 use flotilla_cache::{Condition, DATABASES, Expiry, KeyId, Query, RedisCommand, Seen, TimeToLive};
 use flotilla_redis::{Command, Run, find, split_line};
@@ -23,23 +25,23 @@ described! {
     #[cfg_attr(feature = "typescript", serde(tag = "do", rename_all = "snake_case"))]
     #[strum(serialize_all = "snake_case")]
     pub enum Operation {
-        /// Sets a key.
+        /// Sets a key, with SET.
         Put {
             key: String,
             value: String,
             /// When it expires; never if omitted.
             ttl: Option<TimeSpan> = None,
         },
-        /// Removes a key.
+        /// Removes a key, with DEL.
         Delete { key: String },
-        /// Reads a key.
+        /// Reads a key, with GET.
         Get {
             key: String,
             /// The server to ask; any if omitted.
             node: Option<NodeId> = None,
             path: ReadPath = ReadPath::default(),
         },
-        /// Gives a key a new expiry.
+        /// Gives a key a new expiry, with EXPIRE or PERSIST.
         Touch {
             key: String,
             /// When it expires; never if omitted.
@@ -54,15 +56,15 @@ described! {
             /// When it expires; never if omitted.
             ttl: Option<TimeSpan> = None,
         },
-        /// Increments an integer. A missing key counts as 0.
+        /// Increments an integer, with INCRBY. A missing key counts as 0.
         Increment {
             key: String,
             /// The increment, which may be negative; 1 if omitted.
             add: i64 = 1,
         },
-        /// Appends to a value. A missing key counts as empty.
+        /// Appends to a value, with APPEND. A missing key counts as empty.
         Append { key: String, value: String },
-        /// Reads several keys at the same moment.
+        /// Reads several keys at the same moment, with MGET.
         GetMany {
             /// The keys.
             of: Vec<String>,
@@ -84,8 +86,8 @@ described! {
         },
         /// Sends several requests that are applied together, all or none.
         Batch { operations: Vec<Operation> },
-        /// Sets a key depending on whether it exists. In a batch, the other requests are applied
-        /// either way.
+        /// Sets a key depending on whether it exists, with SET. In a batch, the other requests are
+        /// applied either way.
         PutWhen {
             key: String,
             value: String,
@@ -102,20 +104,20 @@ described! {
             /// The key must be absent if omitted.
             version: Option<u64> = None,
         },
-        /// Sets a key to expire at a wall-clock time.
+        /// Sets a key to expire at a wall-clock time, with EXPIREAT.
         ExpireAt {
             key: String,
             /// From the start of the run.
             time: TimeSpan,
         },
-        /// Reads the wall-clock time at which a key expires.
+        /// Reads the wall-clock time at which a key expires, with PEXPIRETIME.
         GetExpiry { key: String },
         /// Reads the version, size and time to live of several keys.
         Describe {
             /// The keys.
             of: Vec<String>,
         },
-        /// Counts the keys.
+        /// Counts the keys, with DBSIZE.
         Count {},
         /// Lists one page of keys, in insertion order.
         Scan {
@@ -135,7 +137,7 @@ described! {
         /// Sends a Redis command.
         Redis {
             /// The command in redis-cli syntax, such as `INCRBY visits 2`.
-            command: String,
+            command: CommandLine,
             /// From 0 to 15; 0 if omitted.
             database: u32 = 0,
             /// The server to ask, if the command only reads; any if omitted.
@@ -219,6 +221,43 @@ impl Operation {
         Action::Ask { client, operation }
     }
 
+    /// Creates a Redis command for database 0. A read may ask any server, by the default path.
+    #[must_use]
+    pub fn redis(command: impl Into<CommandLine>) -> Operation {
+        Operation::Redis {
+            command: command.into(),
+            database: 0,
+            node: None,
+            path: ReadPath::default(),
+        }
+    }
+
+    /// Returns the request as a client sends it: as a Redis command, if there is an equivalent one.
+    /// A scenario keeps the request as it was written.
+    #[must_use]
+    pub fn sent(self) -> Operation {
+        // A failed comparison aborts its batch, which `SET … NX` would not.
+        let in_batch = |part| match part {
+            Operation::CompareAndSwap { .. } => part,
+            _ => part.sent(),
+        };
+        if let Operation::Batch { operations } = self {
+            let operations = operations.into_iter().map(in_batch).collect();
+            return Operation::Batch { operations };
+        }
+
+        let Some(words) = redis_words(&(&self).into()) else {
+            return self;
+        };
+        let (node, path) = self.read().unwrap_or_default();
+        Operation::Redis {
+            command: CommandLine::of(words.into()),
+            database: 0,
+            node,
+            path,
+        }
+    }
+
     /// Returns the server to ask (`None` for any) and the read path, if this is a read.
     #[must_use]
     pub fn read(&self) -> Option<(Option<NodeId>, ReadPath)> {
@@ -232,8 +271,7 @@ impl Operation {
                 path,
                 ..
             } => {
-                let reads =
-                    row(command).is_ok_and(|row| matches!(row.run, Run::Read(_) | Run::Alone(_)));
+                let reads = matches!(command.row()?.run, Run::Read(_) | Run::Alone(_));
                 reads.then_some((*node, *path))
             }
             Operation::GetExpiry { .. }
@@ -262,7 +300,7 @@ impl Operation {
     #[must_use]
     pub fn redis_command(&self) -> Option<&'static Command> {
         match self {
-            Operation::Redis { command, .. } => row(command).ok(),
+            Operation::Redis { command, .. } => command.row(),
             _ => None,
         }
     }
@@ -387,8 +425,7 @@ impl Operation {
             } => {
                 check_text("command", command, 1, bounds::LINE)?;
                 check_database(*database)?;
-                row(command)
-                    .map(drop)
+                check_command(command)
                     .map_err(|accepted| ConfigError::new("command", command, accepted))
             }
             Operation::Count {} | Operation::RaiseLevel {} => Ok(()),
@@ -397,16 +434,20 @@ impl Operation {
     }
 }
 
-/// Looks up a command line in the command table. `Err` says what is accepted.
-fn row(line: &str) -> Result<&'static Command, String> {
-    let words = split_line(line.as_bytes()).filter(|words| !words.is_empty());
-    match find(&words.ok_or("words, whose quotes are closed")?) {
+/// Checks that the paper's client can send a command. `Err` says what is accepted.
+fn check_command(command: &CommandLine) -> Result<(), String> {
+    if command.words().is_empty() {
+        return Err("words, whose quotes are closed".into());
+    }
+    match find(command.words()) {
         Ok(row) if matches!(row.run, Run::Server(_) | Run::Sentinel) => {
-            Err("a command about keys, because a simulated client has no connection".into())
+            Err("a command about keys, because this request has no connection".into())
         }
-        found => {
-            found.map_err(|error| format!("a command that Flotilla has ({})", error.0.trim_end()))
-        }
+        Ok(_) => Ok(()),
+        Err(error) => Err(format!(
+            "a command that Flotilla has ({})",
+            error.0.trim_end()
+        )),
     }
 }
 
@@ -548,10 +589,10 @@ impl From<&Operation> for flotilla_cache::Operation {
             Operation::Redis {
                 command, database, ..
             } => {
-                let mut command =
-                    RedisCommand::new(split_line(command.as_bytes()).unwrap_or_default());
-                command.database = *database as u8;
-                flotilla_cache::Operation::Redis(command)
+                let mut sent = RedisCommand::new(Vec::new());
+                sent.words = command.words().clone();
+                sent.database = *database as u8;
+                flotilla_cache::Operation::Redis(sent)
             }
             Operation::Watch { of, database } => flotilla_cache::Operation::Read(Query::Watch {
                 database: *database as u8,

@@ -1,5 +1,5 @@
-//! The reference for the replies to Redis commands: one cache without injected bugs, which applies
-//! each entry as soon as any server has.
+//! The reference for the replies to Redis commands: one cache that applies each entry as soon as any
+//! server has. It has no injected bugs, except those inside the functions of commands.
 
 use super::contradiction::Wrong;
 use flotilla_cache::{
@@ -7,7 +7,7 @@ use flotilla_cache::{
 };
 use flotilla_raft::Payload;
 use flotilla_redis::{Flag, Run, execute, read};
-use flotilla_sim::{Node, Operation as Request, ReadPath, WORD_BYTES, World, shown_operation};
+use flotilla_sim::{Node, Operation as Request, ReadPath, World, shown_operation};
 use flotilla_types::{Index, SmallMap};
 use std::sync::Arc;
 
@@ -112,8 +112,12 @@ impl SingleCache {
         } else {
             &[]
         };
-        let is_same =
-            |logged: &Operation| *logged == operation || shown_operation(logged) == *request;
+        let is_same = |logged: &Operation| match (logged, &operation) {
+            (Operation::Redis(logged), Operation::Redis(sent)) => {
+                (logged.database, &logged.words) == (sent.database, &sent.words)
+            }
+            _ => *logged == operation || shown_operation(logged) == *request,
+        };
         let mut with_this_answer = in_entry.iter().filter(|(_, given)| given == answer);
         if with_this_answer
             .any(|(logged, _)| is_same(logged) || may_be_withdrawn(&operation, logged))
@@ -125,15 +129,10 @@ impl SingleCache {
             .iter()
             .rfind(|(logged, _)| is_same(logged))
             .cloned();
-        // A connection's read is in the log if it was sent with writes. The request doesn't show
-        // whether it was, so also try it as a read outside the log.
         let row = request.redis_command();
         let found = match (&operation, request.read()) {
             (Operation::Redis(command), Some((_, path))) if path != ReadPath::Log => {
-                // A word of this length may have been shortened for display, so the real command is
-                // unknown.
-                let is_cut = command.words.iter().any(|word| word.len() == WORD_BYTES);
-                if is_cut || row?.flags.contains(&Flag::Varies) {
+                if row?.flags.contains(&Flag::Varies) {
                     return None;
                 }
                 Some(state.read(command))
@@ -172,6 +171,7 @@ impl State {
             };
             let mut notices = Vec::new();
             let mut applier = Applier::new(Some(&interpreter), &mut notices);
+            applier.mutants = world.scenario().mutants.of_commands();
             let applied = cache.apply_with(index, &stamped, &mut applier);
             cache.free_garbage();
             if let Command::Apply(apply) = stamped.command {

@@ -1,8 +1,7 @@
-//! What a single cache may answer to operations that depend on whether a key exists, or on its
-//! version. Each function returns the states after the operation that agree with its answer. A
+//! What a single cache may answer to the typed operations that read a key's version. Each function returns the states after the operation that agree with its answer. A
 //! `response` of `None` means that the answer is unknown.
 
-use super::{Content, Context, Expiry, Possible, State};
+use super::{Content, Context, Possible, State};
 use crate::linearizability::call::Response;
 use flotilla_cache::Description;
 
@@ -19,52 +18,6 @@ impl State {
             }
             _ => None,
         })
-    }
-
-    /// Applies a write that depends on whether the key exists. If `written` never expires, the key
-    /// keeps its expiry.
-    pub(super) fn put_when(
-        &self,
-        context: &Context<'_>,
-        key: &str,
-        exists: Option<bool>,
-        written: Content,
-        response: Option<&Response<'_>>,
-    ) -> Vec<State> {
-        let holds = |is_present: bool| exists.is_none_or(|wanted| wanted == is_present);
-        let after = |content: Possible| {
-            let (is_present, before) = match &content {
-                Possible::Present(content) => (true, content.expiry),
-                Possible::Absent => (false, Expiry::Never),
-            };
-            let expiry = if written.expiry == Expiry::Never {
-                before
-            } else {
-                written.expiry
-            };
-            let written = Content {
-                expiry,
-                ..written.clone()
-            };
-            match (holds(is_present), content) {
-                (true, _) => Some(self.write(context, key, Some(written))),
-                (false, _) if response.is_some() => None,
-                (false, Possible::Absent) => Some(self.learn(key, None)),
-                (false, Possible::Present(content)) => Some(self.learn(key, Some(content))),
-            }
-        };
-
-        match response {
-            None | Some(Response::Written(_)) => self
-                .possible(key, context)
-                .into_iter()
-                .filter_map(after)
-                .collect(),
-            Some(Response::NotSwapped(current)) if !holds(current.is_some()) => {
-                Vec::from_iter(self.seen(context, key, *current))
-            }
-            Some(_) => Vec::new(),
-        }
     }
 
     pub(super) fn expect(
@@ -94,7 +47,8 @@ impl State {
         }
 
         let mut state = self.clone();
-        for (key, found) in keys.iter().zip(found) {
+        let all = keys.iter().zip(found);
+        for (key, found) in all.filter(|(key, _)| !context.foreign.contains(key)) {
             state = state.seen(context, key, found.map(|found| found.version))?;
             if let Some(value) = state.value_of(key).flatten()
                 && let Some(found) = found

@@ -2,7 +2,8 @@
 
 use super::{
     Answer, Bytes, GIVEN_UP, Operation, OperationResult, Refusal, Script, add, applied, batch,
-    delete, done, found, get, list, put, swap, written,
+    bulk, by_path, delete, done, error, found, get, integer, list, put, redis, replied, swap,
+    written,
 };
 use crate::OperationStatus;
 use crate::linearizability::call::{Call, EventTime, Footprint, Outcome};
@@ -15,48 +16,35 @@ fn not_swapped(current: Option<u64>) -> OperationResult {
 }
 
 fn get_many(keys: &[&str]) -> Operation {
-    Operation::GetMany {
-        of: keys.iter().map(ToString::to_string).collect(),
-        node: None,
-        path: ReadPath::Log,
-    }
+    redis(&format!("MGET {}", keys.join(" ")))
 }
 
 fn found_many(values: &[&str]) -> OperationResult {
-    let value = |value: &&str| Bytes::copy_from_slice(value.as_bytes());
-    let is_there = |one: &&str| !one.is_empty();
-    OperationResult::FoundMany {
-        values: values
-            .iter()
-            .map(|one| Some(one).filter(|one| is_there(one)).map(value))
-            .collect(),
-        index: 0,
-        staleness: None,
-    }
+    let item = |value: &&str| format!(" {}", bulk(Some(*value).filter(|value| !value.is_empty())));
+    let items = String::from_iter(values.iter().map(item));
+    replied(&format!("*{}{items}", values.len()), 0)
 }
 
 /// Causes a contradiction, after which the key and its group are unknown.
 fn make_unknown(script: &mut Script, key: &str) {
-    let seen = script.run(get(key), found("never written"));
+    let seen = script.run(get(key), found("unwritten"));
     assert!(seen.is_some(), "no client wrote it");
 }
 
 #[test]
 fn an_overflow_must_match_the_present_number() {
     let max = i64::MAX;
-    for (present, value, by, is_explained) in [
-        (max, max, 1, true),
-        (i64::MIN, i64::MIN, -1, true),
-        (max, max - 1, 2, false),
-        (max - 1, max - 1, 2, true),
-        (max - 1, max - 1, 1, false),
-        (7, max, 1, false),
-        (7, 7, 1, false),
+    let refused = || error("ERR increment or decrement would overflow");
+    for (present, by, is_explained) in [
+        (max, 1, true),
+        (i64::MIN, -1, true),
+        (max - 1, 2, true),
+        (max - 1, 1, false),
+        (7, 1, false),
     ] {
         let mut script = Script::default();
-        let refused = OperationResult::Refused(Refusal::Overflow { value, by });
         assert_eq!(script.run(put("n", &present.to_string()), written(1)), None);
-        let seen = script.run(add("n", by), refused);
+        let seen = script.run(add("n", by), refused());
         assert_eq!(
             seen.is_none(),
             is_explained,
@@ -71,8 +59,7 @@ fn an_overflow_must_match_the_present_number() {
     // An unknown value may be that number.
     let mut script = Script::default();
     make_unknown(&mut script, "n");
-    let refused = OperationResult::Refused(Refusal::Overflow { value: max, by: 1 });
-    assert_eq!(script.run(add("n", 1), refused), None);
+    assert_eq!(script.run(add("n", 1), refused()), None);
 }
 
 /// The value is unknown, but both writes of the batch took effect together.
@@ -81,12 +68,8 @@ fn an_unknown_value_can_be_incremented() {
     let mut script = Script::default();
     assert_eq!(script.run(put("m", "0"), written(1)), None);
     make_unknown(&mut script, "n");
-    let touch = Operation::Touch {
-        key: "n".into(),
-        ttl: None,
-    };
-    let touched = applied(Answer::Touched { existed: true });
-    assert_eq!(script.run(touch, touched), None, "it may be there");
+    let exists = script.run(redis("EXISTS n"), integer(1, 0));
+    assert_eq!(exists, None, "it may be there");
     let both = batch(vec![add("n", 1), put("m", "1")]);
     assert_eq!(script.run(both, GIVEN_UP), None);
     assert_eq!(script.run(get("m"), found("0")), None);
@@ -174,7 +157,6 @@ fn a_page_reveals_all_keys_from_its_start_to_its_end() {
             keys: keys.collect(),
             more,
             index: 0,
-            staleness: None,
         };
         script.run(asked, answer).is_none()
     };
@@ -238,11 +220,7 @@ fn stale_reads_are_not_checked() {
     let mut script = Script::default();
     assert_eq!(script.run(put("k", "a"), written(1)), None);
     assert_eq!(script.run(put("k", "b"), written(2)), None);
-    let stale = Operation::Get {
-        key: "k".into(),
-        node: None,
-        path: ReadPath::Stale,
-    };
+    let stale = by_path("GET k", ReadPath::Stale);
     let checked = script.history.checked();
     assert_eq!(script.run(stale, found("a")), None);
     assert_eq!(script.history.checked(), checked);
@@ -307,19 +285,16 @@ fn keys_of<'a>(footprint: &'a Footprint<'_>) -> Vec<&'a str> {
     footprint.keys.to_vec()
 }
 
-/// The replies of Redis have no versions; a history of them has version 0.
+/// A history of real servers doesn't say at which index a command was applied.
 #[test]
-fn answers_without_versions_are_checked_by_their_values() {
+fn replies_without_an_index_are_checked_by_their_values() {
     let mut script = Script::default();
-    let written = || applied(Answer::Written { version: 0 });
-    let counted = |value| applied(Answer::Counted { value, version: 0 });
-    assert_eq!(script.run(put("k", "1"), written()), None);
-    assert_eq!(script.run(add("k", 1), counted(2)), None);
-    assert_eq!(script.run(put("k", "5"), written()), None);
-    let taken = applied(Answer::NotSwapped { current: Some(0) });
-    assert_eq!(script.run(swap("k", None, "6"), taken), None);
-    assert_eq!(script.run(add("k", 1), counted(6)), None);
-    assert!(script.run(add("k", 1), counted(6)).is_some());
+    assert_eq!(script.run(put("k", "1"), written(0)), None);
+    assert_eq!(script.run(add("k", 1), integer(2, 0)), None);
+    assert_eq!(script.run(put("k", "5"), written(0)), None);
+    assert_eq!(script.run(redis("SET k 6 NX"), found("")), None);
+    assert_eq!(script.run(add("k", 1), integer(6, 0)), None);
+    assert!(script.run(add("k", 1), integer(6, 0)).is_some());
 }
 
 #[test]

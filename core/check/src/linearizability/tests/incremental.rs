@@ -2,8 +2,8 @@
 
 use super::Sent;
 use super::{
-    Answer, ClientId, Environment, GIVEN_UP, Instant, Operation, OperationResult, Script, add,
-    applied, batch, delete, done, found, get, list, listed, put, read, written,
+    ClientId, Environment, GIVEN_UP, Instant, Script, add, batch, by_path, delete, done, found,
+    get, integer, list, listed, put, read, redis, replied, written,
 };
 use crate::OperationStatus;
 use flotilla_sim::{Answered, ReadPath};
@@ -58,6 +58,7 @@ fn an_answer_belongs_to_the_call_with_its_invocation_time() {
             invoked_at: began,
             answered_at: Instant(7_000),
             result: found(value),
+            staleness: None,
         };
         let environment = Environment::default();
         let seen = script.history.end(
@@ -174,25 +175,15 @@ fn overwritten_writes_of_unknown_outcome_cost_no_search() {
 fn calls_to_other_keys_of_a_group_cost_no_search() {
     let mut script = Script::default();
     let keys = names('k', 16);
-    let all = Operation::GetMany {
-        of: keys.iter().map(ToString::to_string).collect(),
-        node: None,
-        path: ReadPath::Log,
-    };
-    let nothing = OperationResult::FoundMany {
-        values: vec![None; keys.len()],
-        index: 0,
-        staleness: None,
-    };
+    let all = redis(&format!("MGET {}", keys.join(" ")));
+    let nothing = replied(&format!("*16{}", " $-1".repeat(16)), 0);
     assert_eq!(script.run(all.clone(), nothing.clone()), None);
 
     for key in &keys {
         script.begin(key, delete(key));
     }
-    let existed = false;
     for key in &keys {
-        let deleted = applied(Answer::Deleted { existed });
-        assert_eq!(script.end(key, deleted), None);
+        assert_eq!(script.end(key, integer(0, 0)), None);
     }
 
     assert_eq!(script.history.undecided(), 0);

@@ -1,8 +1,8 @@
 //! Explanations of contradictions: the fewest operations, and a sentence.
 
 use super::{
-    Answer, Bytes, GIVEN_UP, Operation, OperationResult, Script, add, applied, delete, found, get,
-    put, read, written,
+    GIVEN_UP, Operation, OperationResult, Script, add, by_path, delete, found, get, integer, put,
+    read, redis, replied, written,
 };
 use flotilla_sim::ReadPath;
 
@@ -50,16 +50,12 @@ fn an_explanation_names_a_contradicting_index() {
     assert_eq!(script.run(put("k", "c"), written(6)), None);
     assert_eq!(
         why(&mut script, put("k", "d"), written(3)),
-        of_index("c1", "written as version 3", 3)
+        of_index("c1", "OK", 3)
     );
 
     let mut script = Script::default();
     assert_eq!(script.run(put("k", "b"), written(12)), None);
-    let by_lease = Operation::Get {
-        key: "k".into(),
-        node: None,
-        path: ReadPath::Lease,
-    };
+    let by_lease = by_path("GET k", ReadPath::Lease);
     assert_eq!(
         why(&mut script, by_lease, read(Some("b"), 11)),
         of_index("c1", "found b", 11)
@@ -70,18 +66,9 @@ fn an_explanation_names_a_contradicting_index() {
 fn an_explanation_omits_unknown_values() {
     let mut script = Script::default();
     assert_eq!(script.run(put("m", "1"), written(1)), None);
-    why(&mut script, get("k"), found("never written"));
-    let both = Operation::GetMany {
-        of: vec!["k".into(), "m".into()],
-        node: None,
-        path: ReadPath::Log,
-    };
-    let value = |value: &'static str| Some(Bytes::from_static(value.as_bytes()));
-    let answer = OperationResult::FoundMany {
-        values: vec![value("whatever"), value("2")],
-        index: 0,
-        staleness: None,
-    };
+    why(&mut script, get("k"), found("unwritten"));
+    let both = redis("MGET k m");
+    let answer = replied("*2 $8 whatever $1 2", 0);
 
     assert_eq!(
         why(&mut script, both, answer),
@@ -97,8 +84,7 @@ fn a_contradiction_names_only_needed_answers() {
     for name in ["one", "two", "three"] {
         script.begin(name, put("k", name));
     }
-    let existed = true;
-    let deleted = || applied(Answer::Deleted { existed });
+    let deleted = || integer(1, 0);
     for _ in 0..3 {
         assert_eq!(script.run(delete("k"), deleted()), None);
         assert_eq!(script.run(get("k"), found("")), None);

@@ -1,11 +1,11 @@
-//! Combines the queued reads of a server's connections into one read of many keys, and divides its
+//! Combines the queued reads of a server's connections into one read of many commands, and divides its
 //! result among them. A *submission* is what one connection, its *waiter*, asks for at once.
 
 use super::{Batcher, InFlight, Submission, answers};
 use crate::{Call, CallError, CallResult, Reply};
 use flotilla_cache::{Answer, Found, Query};
 use flotilla_replica::{ClientId, Consistency};
-use flotilla_types::{Index, Instant, NodeId};
+use flotilla_types::{Instant, NodeId};
 use std::ops::Range;
 
 /// The most bytes in the queries of several connections, so that their request fits into a message
@@ -15,8 +15,6 @@ const MAX_JOINED_BYTES: usize = 32 << 20;
 /// The kind of a read. Reads of one kind can be combined.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum ReadKind {
-    Values,
-    Descriptions,
     /// Reads that are never combined.
     Other,
     Commands,
@@ -26,8 +24,6 @@ impl ReadKind {
     #[must_use]
     pub fn of(query: &Query) -> ReadKind {
         match query {
-            Query::Get { .. } | Query::GetMany { .. } => ReadKind::Values,
-            Query::Describe { .. } => ReadKind::Descriptions,
             Query::Redis(_) => ReadKind::Commands,
             _ => ReadKind::Other,
         }
@@ -159,20 +155,12 @@ impl<W> Batcher<W> {
                     self.answer(waiter, Ok(answers.collect()), index);
                 }
             }
-            Found::Values(results) if parts > 1 => {
-                let mut results = results.into_iter();
-                self.share(submissions, index, |query| match query {
-                    Query::Get { .. } => Found::Value(results.next().flatten()),
-                    _ => Found::Values(results.by_ref().take(query.keys().len()).collect()),
-                });
+            // Only Redis commands are combined, so there is one submission with one query.
+            found => {
+                if let Some(only) = submissions.pop() {
+                    self.answer(only.waiter, Ok(vec![Answer::Found(found)]), index);
+                }
             }
-            Found::Described(results) if parts > 1 => {
-                let mut results = results.into_iter();
-                self.share(submissions, index, |query| {
-                    Found::Described(results.by_ref().take(query.keys().len()).collect())
-                });
-            }
-            one => self.share(submissions, index, |_| one.clone()),
         }
     }
 
@@ -197,48 +185,23 @@ impl<W> Batcher<W> {
             Some((first..*end, &submission.waiter))
         })
     }
-
-    /// Gives each submission its part of what was found.
-    fn share(
-        &mut self,
-        submissions: Vec<Submission<Query, W>>,
-        index: Index,
-        mut next: impl FnMut(&Query) -> Found,
-    ) {
-        for Submission { parts, waiter, .. } in submissions {
-            let answers = parts.iter().map(|query| Answer::Found(next(query)));
-            self.answer(waiter, Ok(answers.collect()), index);
-        }
-    }
 }
 
-/// Combines the queries of all submissions into one.
+/// Combines the queries of all submissions into one. If there are several, they are Redis commands.
 fn joined<W>(submissions: &[Submission<Query, W>]) -> Query {
     let mut queries = submissions.iter().flat_map(|submission| &submission.parts);
     if let (Some(only), None) = (queries.next(), queries.next()) {
         return only.clone();
     }
     let queries = submissions.iter().flat_map(|submission| &submission.parts);
-    let kind = queries.clone().next().map(ReadKind::of);
-    if kind == Some(ReadKind::Commands) {
-        let commands = queries.flat_map(|query| match query {
-            Query::Redis(commands) => &commands[..],
-            _ => &[],
-        });
-        let mut joined = Vec::with_capacity(
-            submissions
-                .iter()
-                .map(|submission| submission.parts.len())
-                .sum(),
-        );
-        joined.extend(commands.cloned());
-        return Query::Redis(joined);
-    }
-    let keys = queries.flat_map(|query| query.keys()).cloned().collect();
-    match kind {
-        Some(ReadKind::Descriptions) => Query::Describe { keys },
-        _ => Query::GetMany { keys },
-    }
+    let commands = queries.flat_map(|query| match query {
+        Query::Redis(commands) => &commands[..],
+        _ => &[],
+    });
+    let parts = submissions.iter().map(|submission| submission.parts.len());
+    let mut joined = Vec::with_capacity(parts.sum());
+    joined.extend(commands.cloned());
+    Query::Redis(joined)
 }
 
 #[cfg(test)]

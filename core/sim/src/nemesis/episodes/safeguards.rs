@@ -84,7 +84,7 @@ fn set_disks(episode: &mut Episode, factor: u32) {
 
 fn redis(command: String, node: Option<NodeId>, path: ReadPath) -> Operation {
     Operation::Redis {
-        command,
+        command: command.into(),
         database: DATABASE,
         node,
         path,

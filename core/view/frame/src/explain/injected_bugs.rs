@@ -217,6 +217,9 @@ pub(super) fn replica(
                 "{node} runs the transaction in entry {index}, although a watched key has changed."
             )
         }
+        BugEffect::ExpiryDropped { index } => {
+            format!("{node} adds to a counter in entry {index}, and removes its expiry.")
+        }
         BugEffect::StalledDiskIgnored => {
             format!("{node} goes on leading, although its disk does not finish a write.")
         }

@@ -1,21 +1,28 @@
-//! What the servers did with writes that their clients gave up.
+//! What the servers did with the calls that go through the log.
 //!
-//! Such a write may take effect at any time, so each doubles the orders to try. But in a simulation
+//! A Redis reply names no version. So the search learns here where each call was applied, which
+//! leaves it fewer orders to try.
+//!
+//! A write that its client gave up may take effect at any time, so each doubles the orders to try. But in a simulation
 //! it is known whether a server applied it, and mostly what that server answered. The search leaves
 //! the write out until it is applied, and then uses that answer. This can't hide a wrong answer,
 //! because an order that the search finds also explains what the clients saw.
 
 use super::History;
-use crate::linearizability::call::{self, AnswerKind, Call, Outcome};
+use crate::linearizability::call::{self, AnswerKind, Call, LogPlace, Outcome};
 use crate::linearizability::{Contradiction, Environment};
-use flotilla_cache::{Answer, Apply, Operation, Query, Refusal, Sequence, SessionId};
+use bytes::Bytes;
+use flotilla_cache::{Answer, Apply, Operation, Refusal, Sequence, SessionId};
 use flotilla_replica::ClientId;
-use flotilla_sim::{Answered, OperationResult};
-use flotilla_types::{Fingerprint, Index, Instant, Map, SmallMap};
+use flotilla_sim::{Answered, Operation as Request, OperationResult, ReadPath};
+use flotilla_types::{Fingerprint, Index, Instant, Map, SmallMap, StableHash};
 use std::sync::Arc;
 
 /// The most unapplied writes that are tracked. Beyond that, the oldest are forgotten.
 const MAX_WRITES: usize = 10_000;
+
+/// How much of a word a digest includes, beside its length.
+const DIGESTED_BYTES: usize = 64;
 
 /// A request, and the position of an operation in it.
 type Part = (SessionId, Sequence, usize);
@@ -31,6 +38,8 @@ pub(super) struct Writes {
     newest: Map<SessionId, Sequence>,
     /// The writes that were applied in this step, by their entry and their position in it.
     applied: SmallMap<(Index, usize), Arc<Call>>,
+    /// Where the open calls were applied.
+    places: SmallMap<u64, LogPlace>,
     /// The answers that were sent to open calls.
     sent: SmallMap<u64, OperationResult>,
     /// Calls whose entry was applied without an answer to them: a series may end early, or be
@@ -51,29 +60,55 @@ pub(super) enum WriteFate {
     Unknown,
 }
 
-/// Returns the digest by which a write is recognized in a request. `None` for a read, and if the
-/// log may have the operation in another form.
-fn digest(call: &Call) -> Option<u64> {
-    if !call.writes() {
-        return None;
-    }
-    let operation = Operation::from(&*call.operation);
-    is_sent_unchanged(&operation).then(|| Fingerprint::of(&operation))
+/// Tells whether a request goes through the log.
+pub(super) fn is_logged(request: &Request) -> bool {
+    request.read().is_none_or(|(_, path)| path == ReadPath::Log)
 }
 
-fn is_sent_unchanged(operation: &Operation) -> bool {
-    match operation {
-        Operation::Batch(all) => all.iter().all(is_sent_unchanged),
-        Operation::Redis(_)
-        | Operation::Unchanged { .. }
-        | Operation::Subscriptions(_)
-        | Operation::Configure(_)
-        | Operation::RaiseLevel(_)
-        | Operation::Read(
-            Query::Redis(_) | Query::Copies(_) | Query::Watch { .. } | Query::Settings,
-        ) => false,
-        _ => true,
+/// Returns the digest by which a call is recognized in a request to the cluster.
+fn digest_of_call(request: &Request) -> u64 {
+    fn command(request: &Request) -> Option<(u8, &[Bytes])> {
+        match request {
+            Request::Redis {
+                command, database, ..
+            } => Some((*database as u8, command.words())),
+            _ => None,
+        }
     }
+    match request {
+        Request::Batch { operations } => digest(operations.iter().map(command)),
+        Request::Redis { .. } => digest([command(request)].into_iter()),
+        typed => Fingerprint::of(&Operation::from(typed)),
+    }
+}
+
+/// Returns the digest of the call that an operation of a request is.
+fn digest_of_part(operation: &Operation) -> u64 {
+    fn command(operation: &Operation) -> Option<(u8, &[Bytes])> {
+        match operation {
+            Operation::Redis(command) => Some((command.database, &command.words)),
+            _ => None,
+        }
+    }
+    match operation {
+        Operation::Batch(operations) => digest(operations.iter().map(command)),
+        Operation::Redis(_) => digest([command(operation)].into_iter()),
+        typed => Fingerprint::of(typed),
+    }
+}
+
+/// Hashes the databases and words of commands. Anything else in a batch only counts, because a
+/// connection's conditions are shown in another form than the log has them.
+fn digest<'a>(commands: impl Iterator<Item = Option<(u8, &'a [Bytes])>>) -> u64 {
+    let mut hash = StableHash::default();
+    for (database, words) in commands.map(Option::unwrap_or_default) {
+        hash = hash.number(database);
+        for word in words {
+            let beginning = &word[..word.len().min(DIGESTED_BYTES)];
+            hash = hash.number(word.len() as u64).bytes(beginning);
+        }
+    }
+    hash.finish()
 }
 
 fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
@@ -87,7 +122,8 @@ fn parts(apply: &Apply) -> impl Iterator<Item = (Part, &Operation)> {
 
 impl Writes {
     pub(super) fn begin(&mut self, call: &Arc<Call>) {
-        if let Some(digest) = digest(call) {
+        if is_logged(&call.operation) {
+            let digest = digest_of_call(&call.operation);
             let number = call.number();
             let call = Arc::clone(call);
             let part = None;
@@ -98,11 +134,19 @@ impl Writes {
 
     /// Notes which call a part of a request is. A client sends equal operations in the order of
     /// their calls. If its session has expired, it sends the refused operations again in a new one.
-    fn send(&mut self, client: ClientId, part: Part, operation: &Operation) {
-        let wanted = (client, Fingerprint::of(operation));
+    fn send(
+        &mut self,
+        client: ClientId,
+        began: Option<Instant>,
+        part: Part,
+        operation: &Operation,
+    ) {
+        let wanted = (client, digest_of_part(operation));
         let (new_session, ..) = part;
-        let is_unsent =
-            |write: &Write| write.part.is_none_or(|(session, ..)| session < new_session);
+        let is_unsent = |write: &Write| match began {
+            Some(began) => write.part.is_none() && write.call.began.time == began,
+            None => write.part.is_none_or(|(session, ..)| session < new_session),
+        };
         let found = self.open.iter().find(|(number, open)| {
             **open == wanted && self.unapplied.get(number).is_some_and(is_unsent)
         });
@@ -124,10 +168,16 @@ impl Writes {
         Some(write.call)
     }
 
+    /// Returns where an open call was applied, if it was.
+    pub(super) fn place_of(&self, call: &Call) -> Option<LogPlace> {
+        self.places.get(&call.number()).copied()
+    }
+
     pub(super) fn end(&mut self, call: &Call, is_given_up: bool) -> WriteFate {
         let number = call.number();
         let sent = self.sent.remove(&number);
         self.open.remove(&number);
+        self.places.remove(&number);
         self.unsure.remove(&number);
         if !is_given_up {
             self.remove(number);
@@ -153,10 +203,7 @@ impl Writes {
         if self.unapplied.contains_key(&call.number()) {
             return Some(Arc::clone(call));
         }
-        // Only an open call still shows whether it was tracked. Assume the worst of the others.
-        let is_tracked = self.open.contains_key(&call.number()) || digest(call).is_some();
-        let may_still_apply =
-            (call.writes() && !is_tracked) || self.unsure.contains_key(&call.number());
+        let may_still_apply = self.unsure.contains_key(&call.number());
         may_still_apply.then(|| Arc::new(call.without_answer()))
     }
 }
@@ -167,8 +214,9 @@ impl History {
         self.writes.get_or_insert_default();
     }
 
-    /// Records that a client sends a request, maybe again.
-    pub(crate) fn on_sent(&mut self, client: ClientId, apply: &Apply) {
+    /// Records that a client sends a request, maybe again. `began` is when its calls began, if that
+    /// is known.
+    pub(crate) fn on_sent(&mut self, client: ClientId, began: Option<Instant>, apply: &Apply) {
         let Some(writes) = &mut self.writes else {
             return;
         };
@@ -178,7 +226,7 @@ impl History {
                 writes.newest.pop_first();
             }
             for (part, operation) in parts(apply) {
-                writes.send(client, part, operation);
+                writes.send(client, began, part, operation);
             }
         }
     }
@@ -199,6 +247,10 @@ impl History {
             };
             let (_, _, position) = part;
             writes.applied.insert((index, position), Arc::clone(&call));
+            if !call.is_outcome_unknown() {
+                let place = LogPlace::in_entry(index.0, position);
+                writes.places.insert(call.number(), place);
+            }
             if let Some(id) = self.checking_group(&call.operation)
                 && call.is_outcome_unknown()
                 && let Some(group) = self.groups.get_mut(id)
@@ -231,16 +283,16 @@ impl History {
                     continue;
                 }
                 Some(Answer::Refused(refusal)) => OperationResult::Refused(refusal.clone()),
-                // `Series` tells the search that other writes may share this index.
                 Some(part_answer) => OperationResult::Applied {
                     index: index.0,
-                    answer: Answer::Series(vec![part_answer.clone()]),
+                    answer: part_answer.clone(),
                 },
             };
 
             if call.is_outcome_unknown() {
+                let answer = (result, Some(LogPlace::in_entry(index.0, position)));
                 contradiction =
-                    contradiction.or(self.add_late_answer(now, environment, &call, result));
+                    contradiction.or(self.add_late_answer(now, environment, &call, answer));
             } else if let Some(writes) = &mut self.writes {
                 writes.sent.insert(call.number(), result);
             }
@@ -253,7 +305,7 @@ impl History {
         now: Instant,
         environment: Environment,
         call: &Call,
-        result: OperationResult,
+        answer: (OperationResult, Option<LogPlace>),
     ) -> Option<Contradiction> {
         let id = self.checking_group(&call.operation)?;
         let outcome = Outcome::Open;
@@ -264,7 +316,7 @@ impl History {
         Arc::make_mut(self.groups.get_mut(id)?)
             .calls
             .insert(call.number(), open);
-        self.add_unheard_answer(now, environment, id, call, result)
+        self.add_unheard_answer(now, environment, id, call, answer)
     }
 
     /// Checks an answer that the client never got. The call must be open in its group.
@@ -274,7 +326,7 @@ impl History {
         environment: Environment,
         id: u64,
         call: &Call,
-        result: OperationResult,
+        (result, place): (OperationResult, Option<LogPlace>),
     ) -> Option<Contradiction> {
         let ended = self.next_event(now);
         let group = Arc::make_mut(self.groups.get_mut(id)?);
@@ -287,11 +339,13 @@ impl History {
                     invoked_at,
                     answered_at: now,
                     result,
+                    staleness: None,
                 });
                 let outcome = Outcome::Answered {
                     ended,
                     answered,
                     led_since: None,
+                    place,
                 };
                 group.add_outcome(
                     Arc::new(Call {
@@ -299,6 +353,7 @@ impl History {
                         ..call.clone()
                     }),
                     environment,
+                    &self.foreign,
                 )
             }
             AnswerKind::OutcomeUnknown | AnswerKind::NotApplied => {
