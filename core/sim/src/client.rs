@@ -410,8 +410,7 @@ impl Client {
         if self.pool.numbers.is_empty() {
             return self.protocol.has_room();
         }
-        let own = self.in_flight.range(..CallId(MAX_OWN_CALL_ID)).count();
-        own + self.pool.open.len() < self.pool.numbers.len()
+        self.direct_operations().count() + self.pool.open.len() < self.pool.numbers.len()
     }
 
     /// Sends queued operations as the paper's client, until the window is full or the next one
@@ -573,6 +572,18 @@ impl Client {
     pub fn in_flight(&self) -> usize {
         // An operation of the pool is in `in_flight` only while its server asks the cluster.
         self.in_flight.len().max(self.pool.open.len())
+    }
+
+    /// Returns the operations in flight that it has sent as the paper's client.
+    pub(crate) fn direct_operations(&self) -> impl Iterator<Item = &Operation> {
+        let direct = self.in_flight.range(..CallId(MAX_OWN_CALL_ID));
+        direct.map(|(_, sent)| &*sent.queued.operation)
+    }
+
+    /// Counts the operations in flight that a server has sent for this client's connections.
+    #[must_use]
+    pub fn forwarded(&self) -> usize {
+        self.in_flight.len() - self.direct_operations().count()
     }
 
     #[must_use]

@@ -22,7 +22,7 @@ pub use scripts::CallList;
 use crate::client::{Client, ClientOutput};
 use crate::network::{Address, MessageId, Payload};
 use crate::node::Status;
-use crate::scenario::Action;
+use crate::scenario::{Action, Operation};
 use crate::world::World;
 use crate::world::step::ActionRefusal;
 use bytes::Bytes;
@@ -123,6 +123,16 @@ impl World {
     #[must_use]
     pub fn has_connected(&self, client: ClientId) -> bool {
         self.connections.contains_key(&client)
+    }
+
+    /// Tells whether a server has sent this operation for a client's connection. It must be that of
+    /// an `Invoked` event in the latest step, because an equal command may be sent directly too.
+    #[must_use]
+    pub fn is_of_connection(&self, client: ClientId, invoked: &Operation) -> bool {
+        self.has_connected(client) && {
+            let mut direct = self.clients[client.0 as usize - 1].direct_operations();
+            !direct.any(|operation| std::ptr::eq(operation, invoked))
+        }
     }
 
     /// Returns the state of a connection, or `None` if it is not open.

@@ -66,6 +66,7 @@ struct Write {
 impl Write {
     fn answered_by(event: &SimEvent) -> Option<Write> {
         if let SimEventKind::Client(ClientEvent::Answered(answered)) = &event.kind
+            && answered.operation.writes()
             && let OperationResult::Applied { index, .. } = answered.result
             && let Place::Client(client) = event.place
         {

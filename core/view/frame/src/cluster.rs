@@ -6,10 +6,10 @@ pub mod catch_up;
 pub mod connectivity;
 pub mod key;
 
-use flotilla_cache::{Command, StampedCommand};
+use flotilla_cache::{Answer, Command, StampedCommand};
 use flotilla_raft::{Entry, Payload};
-use flotilla_sim::World;
-use flotilla_types::ClusterId;
+use flotilla_sim::{Answered, OperationResult, World};
+use flotilla_types::{ClusterId, Index};
 
 /// Abbreviates a cluster's id to four digits, enough to tell the few clusters of a run apart:
 /// `7c02`.
@@ -38,4 +38,18 @@ pub fn replay_to_before(mut world: World, number: u64) -> Option<World> {
         world.step()?;
     }
     Some(world)
+}
+
+/// Returns the entry of a write that its client was told had succeeded. An error or a nil, as that of
+/// a `SET` whose condition does not hold, means that nothing was written.
+pub fn written_at(answered: &Answered) -> Option<Index> {
+    let OperationResult::Applied { index, answer } = &answered.result else {
+        return None;
+    };
+    let has_succeeded = match answer {
+        Answer::Reply(reply) => !matches!(&reply[..], [b'-' | b'_', ..] | b"$-1\r\n" | b"*-1\r\n"),
+        Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } => false,
+        _ => true,
+    };
+    (has_succeeded && answered.operation.writes()).then_some(Index(*index))
 }

@@ -104,15 +104,16 @@ impl Session {
 
 /// Returns the words of the one Redis command that an action sends, or else none.
 fn words_of(action: &Action) -> Vec<Bytes> {
-    let line = match action {
+    match action {
         Action::Ask {
             operation: Operation::Redis { command, .. },
             ..
-        } => command,
-        Action::Send { lines, .. } if lines.len() == 1 => &lines[0],
-        _ => return Vec::new(),
-    };
-    split_line(line.as_bytes()).unwrap_or_default()
+        } => command.words().to_vec(),
+        Action::Send { lines, .. } if lines.len() == 1 => {
+            split_line(lines[0].as_bytes()).unwrap_or_default()
+        }
+        _ => Vec::new(),
+    }
 }
 
 fn is_read(action: &Action, words: &[Bytes]) -> bool {

@@ -40,6 +40,9 @@ struct PastChecker {
 /// are needed less often.
 const MAX_CHECKPOINT_GAP: u64 = 50_000;
 
+/// The checks that judge replies. Both may judge the same one.
+const OF_REPLIES: [Check; 2] = [Check::Linearizable, Check::RepliesAreRight];
+
 impl Default for CheckedRun {
     fn default() -> CheckedRun {
         CheckedRun::new(false)
@@ -69,14 +72,18 @@ impl CheckedRun {
     pub fn observe(&mut self, world: &World, step: &Step) {
         self.latest_step = step.number;
         let latest = &mut self.latest;
-        let (judged_before, undecided_before) = (judged_replies(latest), latest.undecided());
+        let judged_before = OF_REPLIES.map(|check| (check, latest.compared(check)));
+        let undecided_before = latest.undecided();
         latest.observe(world, step);
 
         // After a failure, the checks assume that the wrong reply was right, in order to go on. So
         // they confirm nothing from then on.
         let is_reliable = latest.violations().is_empty() && latest.undecided() == undecided_before;
-        let judged = judged_replies(latest).saturating_sub(judged_before);
-        if is_reliable && judged > 0 && judged == replies_in(step) {
+        let has_judged_all = |(check, before): (Check, u64)| {
+            let judged = latest.compared(check).saturating_sub(before);
+            judged > 0 && judged == replies_in(step)
+        };
+        if is_reliable && judged_before.into_iter().any(has_judged_all) {
             self.confirmed.push(step.number);
         }
         for (check, times) in Check::of(world.scenario()).zip(&mut self.comparisons) {
@@ -174,10 +181,6 @@ impl CheckedRun {
     pub fn save_memory(&mut self) -> bool {
         self.checkpoints.spread(self.latest_step)
     }
-}
-
-fn judged_replies(checker: &Checker) -> u64 {
-    checker.compared(Check::Linearizable) + checker.compared(Check::RepliesAreRight)
 }
 
 fn replies_in(step: &Step) -> u64 {

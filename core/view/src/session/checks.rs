@@ -2,12 +2,12 @@
 //! requests, and for switching on injected bugs and custom rules.
 
 use super::branches::name_for_bug;
-use super::commands::redis_keys;
 use super::{CheckedRun, Session};
 use flotilla_check::{Call, Check, Checker, Contradiction, EventTime, OperationStatus, Recorded};
+use flotilla_frame::cluster::key::Key;
 use flotilla_frame::explain::harm::protects;
 use flotilla_frame::explain::requests;
-use flotilla_frame::explain::world::result_text;
+use flotilla_frame::explain::world::answered_text;
 use flotilla_frame::model::{
     CheckInfo, CheckStanding, CheckState, ContradictionView, FateView, HistoryQuery, HistoryView,
     KeyView, LabeledHistory, OperationView,
@@ -141,13 +141,8 @@ impl Session {
             self.operation(recorded, places.get(&recorded.call.began).copied())
         };
         let label = |recorded: &&Recorded| {
-            requests::label(
-                &recorded.call.operation,
-                recorded
-                    .answer
-                    .as_ref()
-                    .map(|(_, answered)| &answered.result),
-            )
+            let answered = recorded.answer.as_ref().map(|(_, answered)| &**answered);
+            requests::label(&recorded.call.operation, answered)
         };
         let labels = listed.iter().map(label).collect();
 
@@ -186,7 +181,7 @@ impl Session {
             began: recorded.call.began.time.0,
             ended: answer.map(|(ended, _)| ended.time.0),
             ended_id: answer.map(|(ended, _)| ended.number),
-            answer: answer.map(|(_, answered)| result_text(&answered.result)),
+            answer: answer.map(|(_, answered)| answered_text(answered)),
             sent: recorded.sent_step.map(|step| self.timeline.time_of(step).0),
             fate: fate(recorded),
             point: recorded.point.map(|point| point.before.time.0),
@@ -221,9 +216,16 @@ fn fate_from_reply(recorded: &Recorded) -> FateView {
     }
 }
 
-/// Tells whether a typed request or a Redis command is about `key`.
+/// Returns the keys that a request names, in any database.
+fn keys_of(call: &Call) -> SmallSet<String> {
+    let keys = Key::all_of(&(&*call.operation).into()).into_iter();
+    keys.map(|key| String::from_utf8_lossy(&key.bytes).into())
+        .collect()
+}
+
+/// Tells whether a request names `key`, or lists a prefix of it.
 fn concerns_key(call: &Call, key: &str) -> bool {
-    call.concerns(key) || redis_keys(&call.operation).iter().any(|named| named == key)
+    call.concerns(key) || keys_of(call).iter().any(|named| named == key)
 }
 
 fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
@@ -231,12 +233,21 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
     calls.any(|member| member.began == call.began)
 }
 
-/// Returns the contradictions of typed requests and of Redis commands, each with the step in which
-/// its check failed, in order of time.
+/// Returns one contradiction for each wrong reply, with the step in which its check failed, in order
+/// of time. If both checks of replies have found one, it prefers that which knows the right answer,
+/// and then the linearizability search's.
 pub(super) fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
-    let typed = checker.contradictions().iter();
-    let all = typed.chain(checker.wrong_replies().iter());
+    let searched = checker.contradictions().iter();
+    let all = searched.chain(checker.wrong_replies().iter());
     let mut merged = Vec::from_iter(all.map(|(step, contradiction)| (*step, contradiction)));
+
+    merged.sort_by_key(|(_, contradiction)| contradiction.right.is_none());
+    let mut explained = SmallSet::new();
+    merged.retain(|(_, contradiction)| {
+        let wrong = contradiction.wrong.as_ref();
+        wrong.is_none_or(|call| explained.insert(call.began))
+    });
+
     merged.sort_by_key(|(step, _)| *step);
     merged
 }
@@ -255,40 +266,27 @@ fn places_in_order(requests: &[&Recorded]) -> SmallMap<EventTime, u32> {
 }
 
 fn keys(checker: &Checker) -> Vec<KeyView> {
-    let command_keys = Vec::from_iter(
-        checker
-            .record()
-            .iter()
-            .flat_map(|recorded| redis_keys(&recorded.call.operation)),
-    );
-    let mut counts: SmallMap<&str, u64> = SmallMap::new();
-    for key in checker
-        .record()
-        .iter()
-        .flat_map(|recorded| recorded.call.keys())
-        .chain(command_keys.iter().map(String::as_str))
-    {
+    let mut counts: SmallMap<String, u64> = SmallMap::new();
+    let calls = checker.record().iter().map(|recorded| &*recorded.call);
+    for key in calls.flat_map(keys_of) {
         *counts.get_or_default(key) += 1;
     }
 
-    let mut busiest: Vec<(&str, u64)> = counts.into_iter().collect();
-    busiest.sort_by_key(|(key, operations)| (core::cmp::Reverse(*operations), *key));
+    // The sort is stable, so equally busy keys stay in alphabetical order.
+    let mut busiest = Vec::from_iter(counts);
+    busiest.sort_by_key(|(_, operations)| core::cmp::Reverse(*operations));
     // Also offer the keys of contradictions, even if they are not among the busiest.
-    let contradicted: SmallSet<&str> = checker
-        .contradictions()
-        .iter()
-        .flat_map(|(_, contradiction)| contradiction.calls.iter().flat_map(|call| call.keys()))
+    let contradicted: SmallSet<String> = contradictions(checker)
+        .into_iter()
+        .flat_map(|(_, contradiction)| contradiction.calls.iter().flat_map(|call| keys_of(call)))
         .take(MAX_KEYS)
         .collect();
     let kept = busiest
         .into_iter()
         .enumerate()
         .filter(|(rank, (key, _))| *rank < MAX_KEYS || contradicted.contains(key));
-    kept.map(|(_, (key, operations))| KeyView {
-        key: key.into(),
-        operations,
-    })
-    .collect()
+    kept.map(|(_, (key, operations))| KeyView { key, operations })
+        .collect()
 }
 
 #[cfg(test)]

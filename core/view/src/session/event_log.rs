@@ -94,7 +94,7 @@ impl EventLog {
         if self.summarizes || world.recording().is_some() {
             self.summary.observe(world, step);
         }
-        self.exchanges.observe(step);
+        self.exchanges.observe(world, step);
         self.transcripts.observe(world, step);
 
         let is_listed_fault = |event: &SimEvent| {

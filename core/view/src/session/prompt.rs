@@ -11,10 +11,10 @@ use flotilla_frame::model::{ExchangeView, PromptView, RedisCommandInfo};
 use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_sim::{
-    Action, Answered, Cause, ClientEvent, Operation, OperationResult, Place, SimEvent,
-    SimEventKind, Step,
+    Action, Answered, Cause, Client, ClientEvent, Operation, OperationResult, Place, SimEvent,
+    SimEventKind, Step, World,
 };
-use flotilla_types::SmallMap;
+use flotilla_types::{Instant, SmallMap};
 use std::sync::Arc;
 
 /// How many exchanges of one client are shown.
@@ -37,6 +37,7 @@ struct ClientExchanges {
 #[derive(Debug)]
 struct Exchange {
     step: u64,
+    sent_at: Instant,
     operation: Operation,
     reply: Option<ExchangeReply>,
 }
@@ -50,12 +51,12 @@ struct ExchangeReply {
 }
 
 impl Exchanges {
-    pub(super) fn observe(&mut self, step: &Step) {
+    pub(super) fn observe(&mut self, world: &World, step: &Step) {
         if let Cause::Action(action) = &step.cause
             && let Action::Ask { client, operation } = &**action
             && is_command(operation)
         {
-            self.0.get_or_default(*client).send(step.number, operation);
+            self.0.get_or_default(*client).send(step, operation);
         }
 
         // Without exchanges, skip the search for replies. That saves time in a recording, which has
@@ -67,11 +68,12 @@ impl Exchanges {
             if let Some((client, answered)) = reply_in(event)
                 && let Some(exchanges) = self.0.get_mut(&client)
             {
-                exchanges.receive(ExchangeReply {
+                let reply = ExchangeReply {
                     step: step.number,
                     event_index,
                     answered: Arc::clone(answered),
-                });
+                };
+                exchanges.receive(&world.clients()[client.0 as usize - 1], reply);
             }
         }
     }
@@ -103,19 +105,20 @@ impl Exchanges {
 }
 
 impl ClientExchanges {
-    fn send(&mut self, step: u64, operation: &Operation) {
+    fn send(&mut self, step: &Step, operation: &Operation) {
         self.waiting.push(self.all.len());
-        self.changes.push(step);
+        self.changes.push(step.number);
         self.all.push(Exchange {
-            step,
+            step: step.number,
+            sent_at: step.time,
             operation: operation.clone(),
             reply: None,
         });
     }
 
     /// Gives a reply to the oldest waiting exchange with its command, if there is one.
-    fn receive(&mut self, reply: ExchangeReply) {
-        let is_answered = |index: &usize| self.all[*index].operation == *reply.answered.operation;
+    fn receive(&mut self, client: &Client, reply: ExchangeReply) {
+        let is_answered = |index: &usize| self.all[*index].is_ended_by(client, &reply.answered);
         if let Some(position) = self.waiting.iter().position(is_answered) {
             let index = self.waiting.remove(position);
             self.changes.push(reply.step);
@@ -137,6 +140,7 @@ impl ClientExchanges {
     }
 }
 
+/// Tells whether an action writes its request as a command, and not as a verb such as `put`.
 fn is_command(operation: &Operation) -> bool {
     let is_queued = |operation: &Operation| {
         matches!(
@@ -157,12 +161,10 @@ fn is_command(operation: &Operation) -> bool {
     }
 }
 
-/// Returns the client and its answer, if this event is the reply to a Redis command.
+/// Returns the client and its answer, if this event is one.
 fn reply_in(event: &SimEvent) -> Option<(ClientId, &Arc<Answered>)> {
     match (event.place, &event.kind) {
-        (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered)))
-            if is_command(&answered.operation) =>
-        {
+        (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answered))) => {
             Some((client, answered))
         }
         _ => None,
@@ -190,10 +192,7 @@ impl Session {
                 .filter_map(reply_in)
                 .any(|(to, _)| to == client)
         };
-        if !self.timeline.world().has_connected(client) {
-            return is_answered();
-        }
-        // With a connection, an answer may only end one of the server's own requests, such as an
+        // An answer may only end a request of a workload, or one of the server's own, such as an
         // attempt of BLPOP. So it counts only if the transcript or an exchange changes.
         self.log.transcripts.changes_in(client, step.number)
             || is_answered() && self.log.exchanges.changed_at(client, step.number) == step.number
@@ -201,6 +200,15 @@ impl Session {
 }
 
 impl Exchange {
+    /// Tells whether an answer can be that to this command.
+    fn is_ended_by(&self, client: &Client, answered: &Answered) -> bool {
+        // A pool's answer has the command as the server has sent it, without its spelling and path.
+        let sent = flotilla_cache::Operation::from;
+        let is_same = self.operation == *answered.operation
+            || client.uses_pool() && sent(&self.operation) == sent(&*answered.operation);
+        is_same && self.sent_at <= answered.invoked_at
+    }
+
     /// Returns the reply, if it had come by this step.
     fn reply_by(&self, step: u64) -> Option<&ExchangeReply> {
         self.reply.as_ref().filter(|reply| reply.step <= step)
@@ -274,11 +282,8 @@ fn write_result(answered: &Answered, out: &mut Vec<u8>) {
         } if answered.operation.writes() => {
             b"-UNCERTAIN no answer came in time, and the write may have been applied\r\n"
         }
-        // Only `GivenUp` occurs here. The others are results of reads that are not Redis commands.
-        OperationResult::GivenUp { .. }
-        | OperationResult::Found { .. }
-        | OperationResult::FoundMany { .. }
-        | OperationResult::Listed { .. } => {
+        // Only `GivenUp` occurs here, because `list` is not a Redis command.
+        OperationResult::GivenUp { .. } | OperationResult::Listed { .. } => {
             b"-CLUSTERDOWN no answer came in time, and nothing was written\r\n"
         }
     };

@@ -129,6 +129,7 @@ impl Session {
 
     fn stage_client(&self, client: &Client) -> StageClient {
         let observer = self.timeline.observer();
+        let world = self.timeline.world();
         let target = observer
             .open_causes
             .asked(client.id())
@@ -145,7 +146,7 @@ impl Session {
             id: client.id().0,
             is_resting: client.is_resting(),
             is_of_old_cluster: has_old_reply && client.current().is_none(),
-            lock: lock.and_then(|lock| observer.recent.lock(client, &Key::plain(lock))),
+            lock: lock.and_then(|lock| observer.recent.lock(world, client, &Key::plain(lock))),
             ..self
                 .prompt_on_stage(client)
                 .unwrap_or_else(|| stage::client(client, target))

@@ -19,7 +19,7 @@ use flotilla_frame::observer::caption_context::PROMPT;
 use flotilla_redis::{COMMANDS, Run, ServerCommand, blocking, split_line};
 use flotilla_replica::{ClientId, Event as ReplicaEvent};
 use flotilla_sim::{
-    Action, Cause, ClientEvent, ClosedBy, Node, Operation, Place, SimEvent, SimEventKind, Step,
+    Action, Cause, Client, ClientEvent, ClosedBy, Node, Place, SimEvent, SimEventKind, Step,
     Traffic, World,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId};
@@ -75,7 +75,7 @@ struct Command {
 #[derive(Debug)]
 struct RequestCount {
     step: u64,
-    open: u32,
+    open: usize,
 }
 
 #[derive(Debug)]
@@ -278,9 +278,8 @@ impl Transcript {
             return;
         };
 
-        let open_before = command.open_requests(step.number);
-        let open = open_requests_after(step, client, open_before);
-        if open != open_before {
+        let open = world.clients()[client.0 as usize - 1].forwarded();
+        if open != command.open_requests(step.number) {
             command.requests.push(RequestCount {
                 step: step.number,
                 open,
@@ -306,32 +305,6 @@ fn prompt_input(step: &Step) -> Option<(ClientId, Vec<String>)> {
         } => Some((*client, lines.clone())),
         _ => None,
     }
-}
-
-/// Returns how many Redis requests of the client are open after the step.
-fn open_requests_after(step: &Step, client: ClientId, open_before: u32) -> u32 {
-    let mut open = open_before;
-    for event in &step.events {
-        match client_event(event, client) {
-            Some(ClientEvent::Invoked(operation)) if is_redis(operation) => open += 1,
-            Some(ClientEvent::Answered(answered)) if is_redis(&answered.operation) => {
-                open = open.saturating_sub(1);
-            }
-            _ => {}
-        }
-    }
-    open
-}
-
-fn client_event(event: &SimEvent, client: ClientId) -> Option<&ClientEvent> {
-    match &event.kind {
-        SimEventKind::Client(kind) if event.place == Place::Client(client) => Some(kind),
-        _ => None,
-    }
-}
-
-fn is_redis(operation: &Operation) -> bool {
-    matches!(operation, Operation::Redis { .. } | Operation::Other { .. })
 }
 
 /// Returns the commands among `lines`, newest first.
@@ -417,7 +390,7 @@ impl Command {
         self.ended.as_ref().is_none_or(|end| end.step > step)
     }
 
-    fn open_requests(&self, step: u64) -> u32 {
+    fn open_requests(&self, step: u64) -> usize {
         let latest = self.requests.iter().rfind(|count| count.step <= step);
         latest.map_or(0, |count| count.open)
     }
@@ -449,7 +422,8 @@ impl Output {
     /// applied entry for a published message.
     fn new(encoded: &Bytes, step: &Step, client: ClientId) -> Output {
         let is_answer = |event: &SimEvent| {
-            matches!(client_event(event, client), Some(ClientEvent::Answered(_)))
+            event.place == Place::Client(client)
+                && matches!(event.kind, SimEventKind::Client(ClientEvent::Answered(_)))
         };
         let is_applied = |event: &SimEvent| {
             matches!(
@@ -547,7 +521,9 @@ impl Session {
         let transcripts = &self.log.transcripts;
         let connection_lines = transcripts.until(id, step);
         let state = world.connection(id, PROMPT);
-        let is_connected = state.is_some() || world.runs_application(id);
+        let uses_pool = |client: &Client| client.id() == id && client.uses_pool();
+        let is_connected =
+            state.is_some() || world.runs_application(id) || world.clients().iter().any(uses_pool);
         let server = if is_connected {
             world.server_of(id)
         } else {

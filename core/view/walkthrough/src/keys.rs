@@ -16,7 +16,7 @@ use flotilla_frame::frame::stage::caches::newest;
 use flotilla_frame::model::KeyName;
 use flotilla_replica::Event;
 use flotilla_replica::monitoring::RoleKind;
-use flotilla_sim::{Action, Operation, Place, ReadPath, SimEventKind, World};
+use flotilla_sim::{Action, Operation, Place, SimEventKind, World};
 use flotilla_types::{Index, NodeId};
 use std::collections::BTreeSet;
 
@@ -124,15 +124,9 @@ impl WatchedKeys {
 
 /// Returns what an action asks of the cache.
 fn operations(action: &Action) -> Vec<Operation> {
-    let of_line = |line: &String| Operation::Redis {
-        command: line.clone(),
-        database: 0,
-        node: None,
-        path: ReadPath::default(),
-    };
     match action {
         Action::Ask { operation, .. } => vec![operation.clone()],
-        Action::Send { lines, .. } => lines.iter().map(of_line).collect(),
+        Action::Send { lines, .. } => lines.iter().cloned().map(Operation::redis).collect(),
         _ => Vec::new(),
     }
 }

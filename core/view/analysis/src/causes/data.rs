@@ -82,10 +82,9 @@ impl Reply<'_> {
     /// Returns the index of the state that the reply comes from, unless the request failed.
     fn index(&self) -> Option<Index> {
         match self.answered.result {
-            OperationResult::Applied { index, .. }
-            | OperationResult::Found { index, .. }
-            | OperationResult::FoundMany { index, .. }
-            | OperationResult::Listed { index, .. } => Some(Index(index)),
+            OperationResult::Applied { index, .. } | OperationResult::Listed { index, .. } => {
+                Some(Index(index))
+            }
             OperationResult::Refused(_) | OperationResult::GivenUp { .. } => None,
         }
     }

@@ -141,16 +141,8 @@ fn digest(operation: &Operation) -> u64 {
     }
 }
 
-/// Returns the words of the Redis command that does the same as a typed request.
+/// Returns the words that describe a request that is not one Redis command, such as a batch.
 fn words_of_typed(operation: &Operation) -> Vec<Bytes> {
-    if let Operation::Put {
-        key,
-        value,
-        ttl: None,
-    } = operation
-    {
-        return vec!["SET".into(), key.clone(), value.clone()];
-    }
     let line = AsCommand(operation).to_string();
     split_line(line.as_bytes()).unwrap_or_else(|| vec![line.into()])
 }
@@ -521,13 +513,7 @@ impl Commands {
         let server = world.is_replay().then_some(NodeId(client.0));
         let is_of_connection = match server {
             Some(server) => self.noted.contains(&server),
-            None => {
-                world.has_connected(client)
-                    && matches!(
-                        request,
-                        Request::Redis { .. } | Request::Other { .. } | Request::Batch { .. }
-                    )
-            }
+            None => world.is_of_connection(client, request),
         };
         if is_of_connection {
             return;
@@ -606,12 +592,11 @@ impl Commands {
             });
         }
         match answer.result {
-            OperationResult::Applied { index, .. } | OperationResult::Found { index, .. } => self
-                .correct_entry(id, |command| {
-                    command
-                        .entry
-                        .is_some_and(|(own_index, _)| own_index == Index(index))
-                }),
+            OperationResult::Applied { index, .. } => self.correct_entry(id, |command| {
+                command
+                    .entry
+                    .is_some_and(|(own_index, _)| own_index == Index(index))
+            }),
             OperationResult::GivenUp {
                 may_have_been_applied: false,
             } => self.all[id].is_settled = true,

@@ -186,10 +186,13 @@ impl Reader {
                     Some(Answer::Reply(reply)) => Some(reply.clone()),
                     _ => None,
                 },
-                is_refused: matches!(
-                    answer,
-                    Some(Answer::Refused(_) | Answer::BatchNotDone { .. })
-                ),
+                is_refused: match answer {
+                    Some(Answer::Reply(reply)) => reply.starts_with(b"-"),
+                    other => matches!(
+                        other,
+                        Some(Answer::Refused(_) | Answer::BatchNotDone { .. })
+                    ),
+                },
                 has_met_full_cache: answer.is_some_and(has_met_full_cache),
             });
         }

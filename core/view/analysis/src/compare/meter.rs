@@ -9,8 +9,7 @@ use flotilla_frame::explain::span;
 use flotilla_frame::model::Measured;
 use flotilla_redis::Run;
 use flotilla_sim::{
-    ClientEvent, Observer, Operation, OperationResult, Place, RetryReason, SimEventKind, Step,
-    World,
+    ClientEvent, Observer, OperationResult, Place, RetryReason, SimEventKind, Step, World,
 };
 use flotilla_types::{Instant, SmallSet};
 
@@ -182,19 +181,10 @@ impl Meter {
             };
 
             match client_event {
-                ClientEvent::Invoked(request) => {
-                    // `on_step` below counts a Redis connection's commands, so don't count the
-                    // request that carries them too.
-                    let is_of_connection = world.has_connected(client)
-                        && matches!(
-                            **request,
-                            Operation::Redis { .. }
-                                | Operation::Other { .. }
-                                | Operation::Batch { .. }
-                        );
-                    if !is_of_connection {
-                        self.commands.ask(step.time, client, request);
-                    }
+                // `on_step` below counts a Redis connection's commands, so don't count the request
+                // that carries them too.
+                ClientEvent::Invoked(request) if !world.is_of_connection(client, request) => {
+                    self.commands.ask(step.time, client, request);
                 }
                 ClientEvent::Answered(answer) => {
                     let id = self.commands.answer(client, answer);

@@ -2,12 +2,14 @@
 
 use super::meter::Measures;
 use flotilla_frame::cluster::connectivity::has_leader;
+use flotilla_frame::cluster::key::Key;
+use flotilla_frame::cluster::written_at;
 use flotilla_frame::frame::stage::caches::newest;
 use flotilla_frame::model::Measured;
 use flotilla_sim::{
-    Address, Answered, ClientEvent, Operation, OperationResult, Place, SimEventKind, Step, World,
+    Address, Answered, ClientEvent, OperationResult, Place, SimEventKind, Step, World,
 };
-use flotilla_types::Instant;
+use flotilla_types::{Index, Instant};
 use std::collections::BTreeMap;
 
 #[derive(Debug, Default)]
@@ -18,7 +20,7 @@ pub(super) struct Tally {
     misses: u64,
     messages: u64,
     /// The acknowledged writes to each key, in order.
-    written: BTreeMap<String, Vec<AcknowledgedWrite>>,
+    written: BTreeMap<Key, Vec<AcknowledgedWrite>>,
     /// The number of reads that missed an acknowledged write, and when the latest was sent.
     outdated: Option<Measured>,
     leaderless_since: Option<Instant>,
@@ -64,34 +66,33 @@ impl Tally {
         self.hits += hits;
         self.misses += misses;
 
-        match (&*answer.operation, &answer.result) {
-            (
-                Operation::Put { key, .. }
-                | Operation::Increment { key, .. }
-                | Operation::Append { key, .. }
-                | Operation::Delete { key },
-                OperationResult::Applied { index, .. },
-            ) => {
-                let writes = self.written.entry(key.clone()).or_default();
-                let highest = writes
-                    .last()
-                    .map_or(*index, |write| write.highest_index.max(*index));
+        let keys = || Key::all_of(&(&*answer.operation).into());
+        if let Some(Index(index)) = written_at(answer) {
+            for key in keys() {
+                let writes = self.written.entry(key).or_default();
+                let highest = writes.last().map_or(0, |write| write.highest_index);
                 writes.push(AcknowledgedWrite {
                     time: answer.answered_at,
-                    highest_index: highest,
+                    highest_index: highest.max(index),
                 });
             }
-            (Operation::Get { key, .. }, OperationResult::Found { index, .. }) => {
+        }
+
+        if hits + misses > 0
+            && let OperationResult::Applied { index, .. } = answer.result
+        {
+            let has_missed_write = |key: &Key| {
                 let mut writes = self.written.get(key).into_iter().flatten();
                 let last_acknowledged = writes.rfind(|write| write.time <= answer.invoked_at);
-                let outdated = self
-                    .outdated
-                    .get_or_insert(Measured::at(answer.invoked_at, 0));
-                if last_acknowledged.is_some_and(|write| *index < write.highest_index) {
-                    *outdated = Measured::at(answer.invoked_at, outdated.value + 1);
-                }
+                last_acknowledged.is_some_and(|write| index < write.highest_index)
+            };
+            let is_outdated = keys().iter().any(has_missed_write);
+            let outdated = self
+                .outdated
+                .get_or_insert(Measured::at(answer.invoked_at, 0));
+            if is_outdated {
+                *outdated = Measured::at(answer.invoked_at, outdated.value + 1);
             }
-            _ => {}
         }
     }
 

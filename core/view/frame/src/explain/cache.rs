@@ -1,8 +1,8 @@
 //! Puts the cache's commands and answers into short texts for captions and labels.
 
-use super::world::result_text;
 use crate::legacy;
 use crate::model::Tone;
+use bytes::Bytes;
 use flotilla_cache::{Answer, Command, Configure, Found, RemovalReason, StampedCommand, text};
 use flotilla_redis::Value;
 use flotilla_sim::{AsCommand, OperationResult};
@@ -98,14 +98,41 @@ pub fn told(result: &OperationResult) -> (String, Tone) {
         OperationResult::Applied { answer, .. } => told_answer(answer),
         OperationResult::Refused(_) => ("refused".into(), Tone::Warn),
         OperationResult::GivenUp { .. } => ("no answer".into(), Tone::Warn),
-        OperationResult::Found { value, .. } => (value_answer(value.as_deref()), Tone::Plain),
-        OperationResult::FoundMany { .. } | OperationResult::Listed { .. } => {
-            (result_text(result), Tone::Plain)
-        }
+        OperationResult::Listed { .. } => (result_text(result), Tone::Plain),
     }
 }
 
-/// Formats a write's answer as Redis would reply to the same request, where that says enough.
+/// Describes the result of a client's request in full.
+pub(super) fn result_text(result: &OperationResult) -> String {
+    match result {
+        OperationResult::Applied { answer, .. } => answer_text(answer),
+        OperationResult::Listed { keys, more, .. } => {
+            let more = if *more { ", and there are more" } else { "" };
+            format!("{}{}{more}", key_count(keys.len()), preview(keys))
+        }
+        OperationResult::GivenUp {
+            may_have_been_applied: true,
+        } => "no answer in time, so the client can't know whether it was applied".into(),
+        OperationResult::GivenUp {
+            may_have_been_applied: false,
+        } => "no answer in time, and nothing was changed".into(),
+        OperationResult::Refused(refusal) => format!("refused, {refusal}"),
+    }
+}
+
+/// Lists the first keys of a page, in brackets.
+fn preview(keys: &[Bytes]) -> String {
+    const MAX_SHOWN: usize = 5;
+    if keys.is_empty() {
+        return String::new();
+    }
+    let shown = Vec::from_iter(keys.iter().take(MAX_SHOWN).map(text));
+    let more = if keys.len() > MAX_SHOWN { ", …" } else { "" };
+    format!(" ({}{more})", shown.join(", "))
+}
+
+/// Formats a reply. The answer to a typed operation, as in the recordings of early releases, is
+/// formatted as Redis would reply, where that says enough.
 pub(crate) fn told_answer(answer: &Answer) -> (String, Tone) {
     let text = match answer {
         Answer::Reply(reply) => return told_reply(reply),

@@ -1,6 +1,6 @@
 //! What happens around the servers, in words: messages, clients, the network, clocks.
 
-use super::cache::{answer_text, key_count, value_answer};
+use super::cache::result_text;
 use super::links;
 use super::operators;
 use super::quote_code;
@@ -11,8 +11,7 @@ use super::{
     quote, sentence, server, span, story, trace,
 };
 use crate::cluster::short_name;
-use flotilla_cache::text;
-use flotilla_replica::{DiskQueue, Staleness, WriteId};
+use flotilla_replica::{DiskQueue, WriteId};
 use flotilla_sim::{
     Address, Answered, ClientEvent, DuplicationReason, LossReason, MessageId, MessageKind,
     OperationResult, Place, RetryReason, SimEventKind,
@@ -708,17 +707,14 @@ fn client(place: Place, event: &ClientEvent) -> Explanation {
 
 fn answered(place: Place, answered: &Answered) -> Explanation {
     let after = span(answered.answered_at.since(answered.invoked_at));
-    let (what, staleness) = result(&answered.result);
+    let what = result_text(&answered.result);
     let (caption, whole) = match &answered.result {
         OperationResult::GivenUp { .. } => (format!("{place} gives up after {after}."), Some(what)),
         OperationResult::Refused(_) => (
             format!("{place}'s request is refused after {after}."),
             Some(what),
         ),
-        OperationResult::Applied { .. }
-        | OperationResult::Found { .. }
-        | OperationResult::FoundMany { .. }
-        | OperationResult::Listed { .. } => {
+        OperationResult::Applied { .. } | OperationResult::Listed { .. } => {
             let (short, whole) = quote(what, 7);
             let caption = format!("{place} gets its answer after {after}: {short}");
             (end(caption), whole)
@@ -726,7 +722,7 @@ fn answered(place: Place, answered: &Answered) -> Explanation {
     };
 
     let whole = whole.map(|whole| format!("The answer: {whole}."));
-    let staleness = staleness.map(|staleness| sentence(server::staleness_text(staleness)));
+    let staleness = answered.staleness.map(server::staleness_text).map(sentence);
     let reason = [
         Some(format!(
             "The request: {}.",
@@ -740,82 +736,23 @@ fn answered(place: Place, answered: &Answered) -> Explanation {
 }
 
 /// Describes the result of a client's request, and how stale it may be.
-pub fn result_text(of: &OperationResult) -> String {
-    match result(of) {
-        (what, Some(staleness)) => format!("{what}; {}", server::staleness_text(staleness)),
-        (what, None) => what,
-    }
-}
-
-fn result(of: &OperationResult) -> (String, Option<Staleness>) {
-    match of {
-        OperationResult::Applied { answer, .. } => (answer_text(answer), None),
-        OperationResult::Found {
-            value, staleness, ..
-        } => (value_answer(value.as_deref()), *staleness),
-        OperationResult::FoundMany {
-            values, staleness, ..
-        } => {
-            let found = values.iter().flatten().count();
-            let requested = values.len();
-            let preview = preview(values.iter().map(|value| match value {
-                Some(value) => text(value),
-                None => "nil".into(),
-            }));
-            let found = format!("{found} of {}{preview}", key_count(requested));
-            (found, *staleness)
-        }
-        OperationResult::Listed {
-            keys,
-            more,
-            staleness,
-            ..
-        } => {
-            let more = if *more { ", and there are more" } else { "" };
-            let preview = preview(keys.iter().map(text));
-            let listed = format!("{}{preview}{more}", key_count(keys.len()));
-            (listed, *staleness)
-        }
-        OperationResult::GivenUp {
-            may_have_been_applied: true,
-        } => (
-            "no answer in time, so the client can't know whether it was applied".into(),
-            None,
-        ),
-        OperationResult::GivenUp {
-            may_have_been_applied: false,
-        } => ("no answer in time, and nothing was changed".into(), None),
-        OperationResult::Refused(refusal) => (format!("refused, {refusal}"), None),
-    }
-}
-
-/// Lists the first keys or values of an answer, in brackets.
-fn preview(items: impl ExactSizeIterator<Item = String>) -> String {
-    const MAX_SHOWN: usize = 5;
-    let more = if items.len() > MAX_SHOWN { ", …" } else { "" };
-    match items.len() {
-        0 => String::new(),
-        _ => format!(
-            " ({}{more})",
-            items.take(MAX_SHOWN).collect::<Vec<_>>().join(", ")
-        ),
+pub fn answered_text(answered: &Answered) -> String {
+    let what = result_text(&answered.result);
+    match answered.staleness {
+        Some(staleness) => format!("{what}; {}", server::staleness_text(staleness)),
+        None => what,
     }
 }
 
 #[cfg(test)]
 mod tests {
     use super::{client, cut};
-    use flotilla_sim::{ClientEvent, Operation, Place, ReadPath};
+    use flotilla_sim::{ClientEvent, Operation, Place};
     use flotilla_types::NodeId;
 
     #[test]
     fn a_redis_command_is_explained_by_its_row_of_the_table() {
-        let operation = Operation::Redis {
-            command: "incr visits".into(),
-            database: 0,
-            node: None,
-            path: ReadPath::default(),
-        };
+        let operation = Operation::redis("incr visits");
         let told = client(
             Place::Node(NodeId(1)),
             &ClientEvent::Invoked(operation.into()),

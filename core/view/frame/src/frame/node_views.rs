@@ -6,7 +6,7 @@ use super::{cache, disk, metrics, observed};
 use crate::explain::cache::entry_text;
 use crate::explain::membership::members;
 use crate::explain::start_check;
-use crate::explain::world::result_text;
+use crate::explain::world::answered_text;
 use crate::model::{
     ClientView, ClockView, CutView, EntryView, LeaseView, MembershipView, NodeDetail, NodeStatus,
     NodeView, PositionView, ProgressView, SnapshotProgressView, StartCheckView, StartView,
@@ -299,7 +299,7 @@ pub fn client(client: &Client, last_target: Option<NodeId>) -> ClientView {
         attempts: current.map_or(0, |(_, attempts)| attempts),
         queued: client.queued() as u64,
         answered: client.answers().all,
-        last_answer: last.map(|last| format!("{}: {}", last.operation, result_text(&last.result))),
+        last_answer: last.map(|last| format!("{}: {}", last.operation, answered_text(last))),
         target: last_target.unwrap_or_else(|| client.target()).0,
         in_flight: client.in_flight() as u64,
         hits: client.hits(),

@@ -20,7 +20,7 @@ use crate::explain::requests::short;
 use crate::model::{EventSubject, StageClient, StageEntry, StageSnapshot};
 use flotilla_cache::{Command, Operation};
 use flotilla_raft::{Entry, Membership, Payload};
-use flotilla_sim::{AsCommand, Client, Operation as Request, OperationResult, World};
+use flotilla_sim::{Action, AsCommand, Client, Operation as Request, OperationResult, World};
 use flotilla_types::{Index, NodeId, SmallMap};
 pub use recent::Recent;
 
@@ -261,16 +261,31 @@ impl Recent {
     }
 
     /// Returns a label if the client believes that it holds `lock`, whatever has become of the lock
-    /// since.
-    pub fn lock(&self, client: &Client, lock: &Key) -> Option<String> {
+    /// since. The label names the lock's version if the scenario uses that as a fencing token.
+    pub fn lock(&self, world: &World, client: &Client, lock: &Key) -> Option<String> {
         let created = self
             .created
             .get(&client.id())
             .filter(|created| created.key == *lock)?;
-        Some(created.version.map_or("holds the lock".into(), |token| {
-            format!("lock, token {token}")
-        }))
+        let mut actions = world.scenario().actions.iter();
+        if actions.any(|timed| expects_version(&timed.action, lock)) {
+            return Some(format!("lock, token {}", created.version));
+        }
+        Some("holds the lock".into())
     }
+}
+
+/// Tells whether an action sends a batch that depends on the version of this key.
+fn expects_version(action: &Action, wanted: &Key) -> bool {
+    let Action::Ask {
+        operation: Request::Batch { operations },
+        ..
+    } = action
+    else {
+        return false;
+    };
+    let mut parts = operations.iter();
+    parts.any(|part| matches!(part, Request::Expect { key, .. } if Key::plain(key) == *wanted))
 }
 
 /// Describes a client's open or last request. `target` is the server that it asked last.

@@ -27,7 +27,7 @@ pub(super) fn lines(client: ClientId, exchange: ExchangeView) -> Vec<TranscriptL
         mode = "(TX)";
         let queued = operations
             .iter()
-            .filter(|operation| super::is_redis(operation));
+            .filter(|operation| !matches!(operation, Operation::Unchanged { .. }));
         lines.extend(queued.map(|operation| line(mode, input(operation), "+QUEUED\r\n")));
     }
 
@@ -42,7 +42,7 @@ pub(super) fn lines(client: ClientId, exchange: ExchangeView) -> Vec<TranscriptL
 
 fn input(operation: &Operation) -> String {
     match operation {
-        Operation::Redis { command, .. } => command.clone(),
+        Operation::Redis { command, .. } => command.to_string(),
         Operation::Other { description } => description.clone(),
         Operation::Watch { of, .. } => {
             format!("WATCH {}", join_line(of.iter().map(String::as_bytes)))

@@ -496,7 +496,7 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             let is_answer = |event: &ClientEvent| matches!(event, ClientEvent::Answered(_));
             let is_response =
                 |sent: &flotilla_sim::InFlight| matches!(sent.payload, Payload::Response(_));
-            [world.server_of(*client), scene.client(*client).server()].contains(&Some(*server))
+            world.server_of(*client) == Some(*server)
                 && !scene.leads(*server)
                 && scene.past.has_applied(*server, *index)
                 && scene.client_events(*client).any(is_answer)

@@ -12,11 +12,10 @@ use flotilla_frame::cluster::key::{Key, requests};
 use flotilla_frame::explain::cache::{told, told_reply};
 use flotilla_frame::model::Tone;
 use flotilla_frame::observer::open_requests::WriteNumber;
-use flotilla_redis::join_line;
 use flotilla_replica::{ClientId, Event, ReadObstacle, Request as Sent, RequestBody};
 use flotilla_sim::{
     Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, RetryReason,
-    SimEvent, SimEventKind, Traffic, WORD_BYTES,
+    SimEvent, SimEventKind, Traffic,
 };
 use flotilla_types::NodeId;
 use std::sync::Arc;
@@ -207,27 +206,24 @@ impl Request {
         let client = self.label.client;
         let mut batch = invoked(moment)
             .filter(|(sender, _)| *sender == client)
-            .map(|(_, operation)| operation);
+            .map(|(_, operation)| operation)
+            .filter(|operation| moment.world.is_of_connection(client, operation));
         let position = ahead.checked_sub(self.replies(moment, connection))?;
         if position == 0 {
-            return batch.find(|operation| {
-                matches!(
-                    operation,
-                    Operation::Redis { .. } | Operation::Other { .. } | Operation::Batch { .. }
-                )
-            });
+            return batch.next();
         }
 
         // Commands such as PING are missing from the batch, so count only those equal to this one.
         let unanswered = || moment.observer.open_requests.unanswered(client, connection);
-        let own_line = operation_line(unanswered().nth(position)?);
-        let is_equal = |line: &str| line.eq_ignore_ascii_case(&own_line);
+        let own = unanswered().nth(position)?;
         let earlier = unanswered()
             .take(position)
-            .filter(|words| is_equal(&operation_line(words)));
-        batch
-            .filter(|operation| matches!(operation, Operation::Redis { command, .. } if is_equal(command)))
-            .nth(earlier.count())
+            .filter(|words| is_same_command(words, own));
+        let is_equal = |operation: &&Operation| match operation {
+            Operation::Redis { command, .. } => is_same_command(command.words(), own),
+            _ => false,
+        };
+        batch.filter(is_equal).nth(earlier.count())
     }
 
     /// Counts the replies that the client gets on a connection at this moment.
@@ -301,8 +297,8 @@ impl Request {
             .is_some_and(|operation| !operation.writes())
     }
 
-    /// Tells whether an entry has a request for the same keys. Events have only the start of a long
-    /// value, so the requests themselves can't be compared.
+    /// Tells whether an entry has a request for the same keys. The operation of an event lacks
+    /// details such as the protocol version, so the requests themselves can't be compared.
     pub(super) fn has_keys_of(&self, entry: &Command) -> bool {
         self.operation.as_deref().is_some_and(|operation| {
             let keys = Key::all_of(&operation.into());
@@ -425,8 +421,7 @@ impl Request {
     /// Says that this moment's answer comes from the session table of the client's server, if so.
     fn local_answer(&self, moment: &Moment) -> Option<Fact> {
         let client = self.label.client;
-        let proxy = moment.world.clients()[client.0 as usize - 1].server();
-        let server = self.via(moment).or(proxy)?;
+        let server = self.via(moment)?;
         let replica = moment.replica(server)?;
         let index = self.log_progress.committed?.index;
 
@@ -460,9 +455,10 @@ impl Request {
     }
 }
 
-/// Returns a command in the form that [`Operation::Redis`] has it, however it was quoted.
-fn operation_line(words: &[Bytes]) -> String {
-    join_line(words.iter().map(|word| &word[..word.len().min(WORD_BYTES)]))
+/// Compares two commands. It ignores case, because a server may normalize a command's name.
+fn is_same_command(one: &[Bytes], other: &[Bytes]) -> bool {
+    let mut pairs = one.iter().zip(other);
+    one.len() == other.len() && pairs.all(|(one, other)| one.eq_ignore_ascii_case(other))
 }
 
 /// Tells whether a client gets a server's response at this moment.

@@ -6,11 +6,12 @@ use crate::command_log::{Progress, Record, What};
 use flotilla_cache::{Operation, RemovalReason, text};
 use flotilla_check::Contradiction;
 use flotilla_frame::cluster::key::Key;
+use flotilla_frame::cluster::written_at;
 use flotilla_frame::events::event_step;
 use flotilla_frame::explain::shorten::shorten;
 use flotilla_frame::explain::user_text::code;
 use flotilla_redis::{Run, find};
-use flotilla_sim::{Answered, AsCommand, OperationResult, World};
+use flotilla_sim::{Answered, AsCommand, World};
 use flotilla_types::{Index, NodeId, Position};
 
 /// How many of a key's newest changes are compared. Records are not in log order, because a reply
@@ -168,12 +169,7 @@ impl<'a> Chain<'a> {
             What::Applied(index, applied) if !applied.is_refused && writes(&applied.operation) => {
                 Some(write(applied_now(*index)?, applied.operation.clone()))
             }
-            What::Answered(_, answered) if answered.operation.writes() => match answered.result {
-                OperationResult::Applied { index, .. } => {
-                    self.change_of_reply(answered, Index(index))
-                }
-                _ => None,
-            },
+            What::Answered(_, answered) => self.change_of_reply(answered, written_at(answered)?),
             What::Removed(index, removed) => {
                 let (first_node, first) = applied_now(*index)?;
                 Some(Change {

@@ -7,7 +7,7 @@ use crate::frame::node_views::stored_last;
 use crate::model::{BarView, EntriesLook, EntriesView, LogRow, LogRowKind, Tone};
 use flotilla_raft::{IncomingSnapshot, Log, Raft};
 use flotilla_replica::Replica;
-use flotilla_sim::{Client, Node, OperationResult, World};
+use flotilla_sim::{Client, Node, World};
 use flotilla_types::Index;
 
 /// How many ranges of entries are drawn with their terms. All older entries become one range.
@@ -87,8 +87,7 @@ fn failed_read(world: &World, node: &Node) -> Option<String> {
     let mut answers = world.clients().iter().filter_map(Client::last_answer);
     let failed = answers.find(|last| {
         let target = last.operation.read().and_then(|(server, _)| server);
-        target == Some(node.id())
-            && matches!(last.result, OperationResult::Found { value: None, .. })
+        target == Some(node.id()) && matches!(last.values().as_deref(), Some([None]))
     })?;
     Some(format!("{}: nil", failed.operation))
 }

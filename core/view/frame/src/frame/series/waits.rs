@@ -2,7 +2,7 @@
 //! outage, and not only after it.
 
 use flotilla_replica::ClientId;
-use flotilla_sim::{ClientEvent, Operation, Place, SimEventKind, Step, Traffic, World};
+use flotilla_sim::{ClientEvent, Place, SimEventKind, Step, Traffic, World};
 use flotilla_types::{Duration, Instant, SmallMap};
 use std::collections::VecDeque;
 
@@ -34,20 +34,12 @@ impl Waits {
         let now = step.time;
         for event in &step.events {
             match (event.place, &event.kind) {
-                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(request))) => {
-                    // The commands of a simulated connection are timed by its traffic.
-                    let is_of_connection = world.has_connected(client)
-                        && matches!(
-                            **request,
-                            Operation::Redis { .. }
-                                | Operation::Other { .. }
-                                | Operation::Batch { .. }
-                        );
-                    if !is_of_connection {
-                        self.open
-                            .get_or_default((client, None))
-                            .push_back(Some(now));
-                    }
+                // The commands of a simulated connection are timed by its traffic.
+                (Place::Client(client), SimEventKind::Client(ClientEvent::Invoked(request)))
+                    if !world.is_of_connection(client, request) =>
+                {
+                    let open = self.open.get_or_default((client, None));
+                    open.push_back(Some(now));
                 }
                 (Place::Client(client), SimEventKind::Client(ClientEvent::Answered(answer))) => {
                     self.end((client, None), Some(answer.invoked_at), now);

@@ -5,14 +5,15 @@ use super::SHOWN_KEYS;
 use super::elections::is_given;
 use crate::cluster::catch_up::CatchUps;
 use crate::cluster::key::{Key, requests};
+use crate::cluster::written_at;
 use crate::frame::cache::value_text;
 use crate::model::StageCommit;
-use flotilla_cache::{Answer, Execution, Operation, RemovalReason};
+use flotilla_cache::{Execution, Operation, RemovalReason};
 use flotilla_raft::{CommitReason, Entry, Event as RaftEvent};
 use flotilla_replica::recording::ServerState;
 use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{
-    Answered, ClientEvent, Operation as Request, OperationResult, Place, SimEventKind, Step, World,
+    Answered, ClientEvent, CommandLine, Operation as Request, Place, SimEventKind, Step, World,
 };
 use flotilla_types::{Index, Instant, LogTime, NodeId, Position, SmallMap, Term};
 use std::collections::VecDeque;
@@ -93,8 +94,8 @@ pub(super) struct Advance {
 #[derive(Clone, Debug)]
 pub(super) struct Created {
     pub key: Key,
-    /// The key's version, if the client was told it.
-    pub version: Option<u64>,
+    /// The key's version, which is the index of that write's entry.
+    pub version: Index,
 }
 
 impl Recent {
@@ -284,49 +285,31 @@ impl Recent {
     /// Tracks the locks that clients take with a set-if-absent, and release with a delete.
     fn on_answer(&mut self, client: ClientId, answered: &Answered) {
         let request = &*answered.operation;
-        let OperationResult::Applied { answer, .. } = &answered.result else {
-            return;
-        };
-
         let keys = || Key::all_of(&Operation::from(request));
-        let version = match (request, answer) {
-            (
-                Request::CompareAndSwap { expected: None, .. }
-                | Request::PutWhen {
-                    exists: Some(false),
-                    ..
-                },
-                Answer::Written { version },
-            ) => Some(*version),
-            (Request::Redis { command, .. }, Answer::Reply(reply))
-                if reply[..] == *b"+OK\r\n" && has_nx_option(command) =>
-            {
-                None
-            }
-            _ => {
-                if self
-                    .created
-                    .get(&client)
-                    .is_some_and(|created| deletes(request) && keys().contains(&created.key))
-                {
-                    self.created.remove(&client);
-                }
-                return;
-            }
-        };
-        if let Some(key) = keys().pop() {
+        if let Request::Redis { command, .. } = request
+            && sets_if_absent(command)
+            && let Some(version) = written_at(answered)
+            && let Some(key) = keys().pop()
+        {
             self.created.insert(client, Created { key, version });
+        } else if let Some(created) = self.created.get(&client)
+            && deletes(request)
+            && written_at(answered).is_some()
+            && keys().contains(&created.key)
+        {
+            self.created.remove(&client);
         }
     }
 }
 
-/// Tells whether a command such as `SET key value NX` has that option.
-fn has_nx_option(command: &str) -> bool {
-    let mut options = command.split(' ').skip(3);
-    options.any(|option| option.eq_ignore_ascii_case("nx"))
+/// Tells whether a command is `SET` with the option `NX`.
+fn sets_if_absent(command: &CommandLine) -> bool {
+    let mut options = command.words().iter().skip(3);
+    command.row().is_some_and(|row| row.name == "set")
+        && options.any(|option| option.eq_ignore_ascii_case(b"nx"))
 }
 
 fn deletes(request: &Request) -> bool {
     let name = request.redis_command().map(|row| row.name);
-    matches!(request, Request::Delete { .. }) || matches!(name, Some("del" | "unlink" | "getdel"))
+    matches!(name, Some("del" | "unlink" | "getdel"))
 }
