@@ -13,7 +13,7 @@ use flotilla_sim::{
     OperationResult, Payload, Place, ReadPath, Scenario, SimEvent, SimEventKind, Step, World,
 };
 use flotilla_storage::DiskError;
-use flotilla_types::{ClusterId, Duration, Index, Instant, NodeId, Position, Term, with_header};
+use flotilla_types::{ClusterId, Index, Instant, NodeId, Position, Term, with_header};
 use std::sync::Arc;
 
 const ONE_WRITE: &str = with_header!(
@@ -533,19 +533,22 @@ fn a_missing_file_fails_unless_a_fault_removed_it() {
 }
 
 fn get(key: &str) -> Operation {
-    Operation::Get {
+    let get = Operation::Get {
         key: key.into(),
         node: None,
         path: ReadPath::Log,
-    }
+    };
+    get.sent()
+}
+
+fn replied(reply: String, index: u64) -> OperationResult {
+    let answer = Answer::Reply(reply.into());
+    OperationResult::Applied { index, answer }
 }
 
 fn found(value: Option<&str>, index: u64) -> OperationResult {
-    OperationResult::Found {
-        value: value.map(|value| Bytes::copy_from_slice(value.as_bytes())),
-        index,
-        staleness: None,
-    }
+    let bulk = |value: &str| format!("${}\r\n{value}\r\n", value.len());
+    replied(value.map_or("$-1\r\n".into(), bulk), index)
 }
 
 fn at_client(event: ClientEvent) -> (Place, SimEventKind) {
@@ -566,6 +569,7 @@ fn ends(
         invoked_at,
         answered_at: Instant(invoked_at.0 + 1_000),
         result,
+        staleness: None,
     };
     at_client(ClientEvent::Answered(answered.into()))
 }
@@ -589,15 +593,8 @@ fn asks(checker: &mut Checker, world: &World, operation: Operation, result: Oper
 #[test]
 fn an_answer_before_the_commit_fails() {
     let world = applied_world(ONE_WRITE);
-    let put = |key: &str| Operation::Put {
-        key: key.into(),
-        value: "v".into(),
-        ttl: None,
-    };
-    let written = |version| OperationResult::Applied {
-        index: version,
-        answer: Answer::Written { version },
-    };
+    let put = |key: &str| Operation::redis(format!("SET {key} v"));
+    let written = |index| replied("+OK\r\n".into(), index);
     let mut checker = Checker {
         newest_commit: Index(5),
         ..Checker::default()
@@ -678,19 +675,11 @@ fn undecided_searches_are_counted() {
     let mut checker = Checker::default();
     for given_up in 0..3 {
         assert_eq!(checker.undecided(), given_up);
-        let add = || Operation::Increment {
-            key: format!("n{given_up}"),
-            add: 1,
-        };
+        let add = || Operation::redis(format!("INCR n{given_up}"));
         let many = (0..24).map(|_| begins(add())).collect();
         let time = Instant(world.now().0 + 10 * given_up);
         show_at(&mut checker, &world, time, many);
-        let value = 1_000;
-        let version = 70 + given_up;
-        let counted = OperationResult::Applied {
-            index: version,
-            answer: Answer::Counted { value, version },
-        };
+        let counted = replied(":1000\r\n".into(), 70 + given_up);
         let later = Instant(time.0 + 1);
         show_at(
             &mut checker,
@@ -706,13 +695,7 @@ fn undecided_searches_are_counted() {
 fn a_write_with_a_calendar_time_that_no_server_applied_explains_no_read() {
     let world = applied_world(ONE_WRITE);
     let mut checker = Checker::default();
-    let write = Operation::PutWhen {
-        key: "session".into(),
-        value: "open".into(),
-        exists: None,
-        ttl: None,
-        at_time: Some(Duration::secs(60)),
-    };
+    let write = Operation::redis("SET session open EXAT 60");
     let given_up = OperationResult::GivenUp {
         may_have_been_applied: true,
     };

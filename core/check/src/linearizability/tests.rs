@@ -493,12 +493,7 @@ fn found_late(waits: u64, change: impl FnOnce(&mut Script)) -> bool {
         ..Script::default()
     };
     script.environment.resolution = Duration::millis(1);
-    let expiring = Operation::Put {
-        key: "k".into(),
-        value: "a".into(),
-        ttl: Some(Duration::millis(100)),
-    };
-    assert_eq!(script.run(expiring, written(1)), None);
+    assert_eq!(script.run(redis("SET k a PX 100"), written(1)), None);
     change(&mut script);
     script.wait(waits - 1);
     script.run(get("k"), found("a")).is_none()

@@ -1,7 +1,7 @@
 //! A client sends its operations in order and remembers the answers.
 
-use super::{Client, ClientConfig, ClientEvent, ClientOutput, OperationResult};
-use crate::{Operation, ReadPath, Workload};
+use super::{Client, ClientConfig, ClientEvent, ClientOutput};
+use crate::{Operation, Workload};
 use flotilla_cache::{Answer, Found, SessionId, VersionedValue};
 use flotilla_replica::{ClientId, Outcome, Request, RequestBody, Response};
 use flotilla_types::{Duration, Index, Instant, NodeId, Rng};
@@ -101,7 +101,7 @@ fn operations_are_sent_one_after_the_other() {
     bench.applied(&sent[0], Answer::Written { version: 9 });
 
     let last = bench.client.last_answer().expect("30 are over");
-    assert_eq!(*last.operation, put("a-30"));
+    assert_eq!(*last.operation, put("a-30").sent());
     assert_eq!(bench.client.in_flight(), 0);
 }
 
@@ -115,7 +115,7 @@ fn the_window_limits_requests_in_flight() {
         (4, 4, 26)
     );
     let (oldest, attempts) = bench.client.current().expect("four are in flight");
-    assert_eq!((oldest, attempts), (&put("a-1"), 1));
+    assert_eq!((oldest, attempts), (&put("a-1").sent(), 1));
 }
 
 fn cache_aside() -> Workload {
@@ -143,19 +143,10 @@ fn a_miss_is_followed_by_a_write_of_that_key() {
     bench.enqueue([put("later")]);
     bench.found(&sent[0], None);
 
-    let Some((Operation::Put { key, .. }, _)) = bench.client.current() else {
-        panic!("no write follows: {:?}", bench.client.current());
-    };
-    let read = bench
-        .client
-        .last_answer()
-        .expect("it was answered")
-        .operation
-        .clone();
-    let path = ReadPath::Quorum;
-    let key = key.clone();
-    let node = None;
-    assert_eq!(*read, Operation::Get { key, node, path });
+    let read = bench.client.last_answer().expect("it was answered");
+    let (write, _) = bench.client.current().expect("a write follows");
+    let set = read.operation.to_string().replace("GET", "SET") + " ";
+    assert!(write.to_string().starts_with(&set), "{write}");
     assert_eq!((bench.client.hits(), bench.client.misses()), (0, 1));
 }
 
@@ -164,10 +155,8 @@ fn a_hit_is_counted_and_nothing_is_written() {
     let (mut bench, sent) = busy(&cache_aside());
     assert!(bench.found(&sent[0], Some("x")).is_empty());
     assert_eq!((bench.client.hits(), bench.client.misses()), (1, 0));
-    assert!(matches!(
-        bench.client.last_answer().expect("it was answered").result,
-        OperationResult::Found { .. }
-    ));
+    let answered = bench.client.last_answer().expect("it was answered");
+    assert_eq!(answered.values(), Some(vec![Some("x".into())]));
 }
 
 #[test]

@@ -1,5 +1,6 @@
 use crate::Checker;
 use crate::expected_violations::unexpected;
+use crate::failure_search::{CheckedRun, Verdict};
 use crate::invariant_list::Check;
 use crate::linearizability::OperationStatus;
 use flotilla_cache::{Answer, RemovalReason};
@@ -75,6 +76,25 @@ fn a_wrong_reply_and_an_outdated_one_are_noticed() {
     );
     assert!(changed(1, |index, _| *index -= 1).ends_with("lacks that command."));
     assert!(changed(3, |index, _| *index -= 1).contains("database 3\" was already answered"));
+}
+
+/// The single cache runs the same functions as the servers, so it makes the same mistake.
+#[test]
+fn only_the_search_and_the_naive_cache_find_a_bug_inside_a_command() {
+    let text = scenario(
+        "mutants = ['counter-loses-expiry']",
+        "{ at = '1s', do = 'send', client = 1, lines = ['SET n 0 EX 60', 'INCR n'] },
+         { at = '2s', do = 'send', client = 2, lines = ['TTL n'] }",
+    );
+    let checker = checked(&text, |_| {});
+    assert_eq!(checker.compared(Check::RepliesAreRight), 3);
+    assert_eq!(checker.failed_checks(), [Check::Linearizable]);
+
+    let scenario = Scenario::parse(&text).expect("well-formed");
+    let Verdict::Failed(failure) = CheckedRun::replay(scenario, None).finish() else {
+        panic!("the naive cache has not noticed it");
+    };
+    assert_eq!(failure.name(), "Contents");
 }
 
 #[test]

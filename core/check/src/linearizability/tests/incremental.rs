@@ -211,17 +211,9 @@ fn any_number_of_writes_with_versions_is_decided() {
 fn a_read_at_an_index_sees_the_writes_up_to_it() {
     let at = |index, value| {
         let mut script = Script::default();
-        script.begin(
-            "read",
-            Operation::Get {
-                key: "n".into(),
-                node: None,
-                path: ReadPath::Lease,
-            },
-        );
-        for (version, value) in [(4, 1), (6, 2)] {
-            let counted = applied(Answer::Counted { value, version });
-            assert_eq!(script.run(add("n", 1), counted), None);
+        script.begin("read", by_path("GET n", ReadPath::Lease));
+        for (index, value) in [(4, 1), (6, 2)] {
+            assert_eq!(script.run(add("n", 1), integer(value, index)), None);
         }
         script.end("read", read(value, index)).is_none()
     };

@@ -80,42 +80,73 @@ fn applied(result: &OperationResult) -> Option<&Answer> {
     }
 }
 
+/// Returns the reply to a Redis command, with spaces for line ends.
+fn reply(result: &OperationResult) -> String {
+    let reply = String::from_utf8_lossy(result.reply().expect("it is a reply"));
+    reply.trim_end().replace("\r\n", " ")
+}
+
 #[test]
 fn compare_and_set_needs_the_current_version() {
     let results = results(&[
         compare_and_set(None, "1"),
         compare_and_set(None, "2"),
+        compare_and_set(Some(2), "3"),
         compare_and_set(Some(3), "3"),
     ]);
-    let [
-        Some(Answer::Written { version }),
-        Some(Answer::NotSwapped { current }),
-        Some(Answer::Written { version: next }),
-    ] = results.iter().map(applied).collect::<Vec<_>>()[..]
-    else {
-        panic!("{results:?}");
-    };
-    assert_eq!((*version, *current), (3, Some(3)));
-    assert!(next > version);
+    assert_eq!([&results[0], &results[1]].map(reply), ["+OK", "$-1"]);
+    let current = Some(3);
+    assert_eq!(applied(&results[2]), Some(&Answer::NotSwapped { current }));
+    assert_eq!(applied(&results[3]), Some(&Answer::Written { version: 6 }));
 }
 
+/// `[expect]` counts the error of a verb as a refusal, but not that of a command.
 #[test]
 fn increment_needs_a_number() {
-    let results = results(&[
+    let actions = [
         increment("n", 5),
         increment("n", -7),
         put("n", "x", None),
         increment("n", 1),
-    ]);
-    let counts: Vec<Option<i64>> = results
-        .iter()
-        .map(|result| match applied(result) {
-            Some(Answer::Counted { value, .. }) => Some(*value),
-            _ => None,
-        })
-        .collect();
-    assert_eq!(counts, [Some(5), Some(-2), None, None]);
-    assert_eq!(results[3], OperationResult::Refused(Refusal::NotANumber));
+        Operation::redis("INCR n").asked_by(C1),
+    ];
+    for connections in [0, 1] {
+        let mut world = acting(&actions, |scenario| {
+            scenario.clients.connections = connections
+        });
+        let results = results_in(&run(&mut world, Duration::secs(5)));
+        let error = "-ERR value is not an integer or out of range";
+        let replies = Vec::from_iter(results.iter().map(reply));
+        assert_eq!(replies, [":5", ":-2", "+OK", error, error]);
+        let answers = world.clients()[0].answers();
+        assert_eq!((answers.all, answers.refused), (5, 1), "{connections}");
+    }
+}
+
+#[test]
+fn a_pool_reconnects_elsewhere_and_leaves_other_requests_to_the_papers_client() {
+    let server = flotilla_types::NodeId;
+    let actions = [
+        put("a", "1", None),
+        Action::crash(server(1)),
+        put("b", "2", None),
+        Operation::Describe {
+            of: vec!["b".into()],
+        }
+        .asked_by(C1),
+    ];
+    let mut world = acting(&actions, |scenario| scenario.clients.connections = 1);
+    let steps = run(&mut world, Duration::secs(5));
+
+    let traffic = steps.iter().flat_map(Step::traffic);
+    let seen = traffic.filter_map(|event| match &event.traffic {
+        crate::Traffic::Opened { server, .. } => Some(server.to_string()),
+        crate::Traffic::Sent(words) => Some(String::from_utf8_lossy(&words[1]).into()),
+        _ => None,
+    });
+    assert_eq!(Vec::from_iter(seen), ["n1", "a", "n2", "b"]);
+    let answers = world.clients()[0].answers();
+    assert_eq!((answers.all, answers.refused), (3, 0));
 }
 
 #[test]
@@ -144,18 +175,8 @@ fn keys_expire_after_their_ttl() {
         get_all,
     ]);
 
-    assert_eq!(
-        applied(&results[3]),
-        Some(&Answer::Touched { existed: true })
-    );
-    assert_eq!(
-        applied(&results[4]),
-        Some(&Answer::Touched { existed: false })
-    );
-    let OperationResult::FoundMany { values, .. } = &results[5] else {
-        panic!("{results:?}");
-    };
-    assert_eq!(*values, [None, Some("2".into()), Some("3".into())]);
+    let replies = Vec::from_iter(results[3..].iter().map(reply));
+    assert_eq!(replies, [":1", ":0", "*3 $-1 $1 2 $1 3"]);
 }
 
 #[test]
@@ -219,8 +240,8 @@ fn a_batch_is_applied_as_a_whole_or_not_at_all() {
             [
                 Some(Answer::BatchNotDone { at: 1, .. }),
                 Some(Answer::Batch(answers)),
-                Some(Answer::Counted { value: 1, .. }),
-            ] if answers.len() == 2
+                Some(Answer::Reply(sum)),
+            ] if answers.len() == 2 && sum == ":1\r\n"
         ),
         "{results:?}"
     );
