@@ -245,6 +245,31 @@ impl InjectedBug {
             .copied()
             .find(|bug| bug.name() == name)
     }
+
+    /// Tells whether the bug can give a cluster two histories even on sound disks: two leaders in
+    /// one term, logs that differ at one position, or a committed entry that is lost.
+    fn forks_history(self) -> bool {
+        use InjectedBug as B;
+        match self.subject() {
+            Subject::Elections => matches!(
+                self,
+                B::VoteNotDurable | B::VotesTwice | B::VotesWithoutLogCheck
+            ),
+            Subject::Replication => !matches!(self, B::HangingLeaderStays | B::RepeatsUnderLoad),
+            Subject::Membership => true,
+            Subject::Storage => matches!(
+                self,
+                B::RecoveryIgnoresIdentity
+                    | B::RecoveryClampsCommit
+                    | B::SnapshotKeepsSuffix
+                    | B::SnapshotNamedBeforeData
+                    | B::OverwrittenCountsAsStored
+            ),
+            // Its read index claims the leader's term for an earlier entry, which looks the same.
+            Subject::Reads => self == B::ReadsBeforeOwnTerm,
+            Subject::Cache | Subject::OldDisks => false,
+        }
+    }
 }
 
 /// The injected bugs that are switched on, and the rules that a reader has replaced.
@@ -323,13 +348,20 @@ impl Mutants {
         false
     }
 
-    /// Tells whether servers defend themselves against disks that have lost data. A custom rule or
-    /// a bug of another subject turns that off, because it would hide their harm.
+    /// Tells whether one of the bugs can give a cluster two histories even on sound disks.
+    #[must_use]
+    #[inline]
+    pub fn forks_history(&self) -> bool {
+        self.has_bugs() && self.bugs().any(InjectedBug::forks_history)
+    }
+
+    /// Tells whether servers defend themselves against disks that have lost data. Those defenses
+    /// detect a second history, so they would hide the harm of a custom rule or of a bug that
+    /// [creates one](Mutants::forks_history). Only these turn them off.
     #[must_use]
     #[inline]
     pub fn keeps_guards(&self) -> bool {
-        let is_of_old_disks = |bug: InjectedBug| bug.subject() == Subject::OldDisks;
-        self.rules().is_empty() && (!self.has_bugs() || self.bugs().all(is_of_old_disks))
+        self.rules().is_empty() && !self.forks_history()
     }
 
     /// Tells whether an injected bug is on, or a rule is replaced.

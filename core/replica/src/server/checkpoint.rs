@@ -89,7 +89,7 @@ impl Replica {
             .configure(Arc::new(config.raft.clone()), mutants);
         self.shared.config = config;
 
-        // With an injected bug, a server doesn't keep the history of its log.
+        // Without its guards, a server doesn't keep the history of its log.
         if !self.shared.has_guards() {
             self.shared.reset_history();
         }
