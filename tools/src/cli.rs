@@ -6,6 +6,7 @@ use clap::builder::{PossibleValue, PossibleValuesParser, TypedValueParser};
 use clap::parser::ValueSource;
 use clap::{ArgMatches, Args, Parser, Subcommand, ValueEnum};
 use clap_complete::Shell;
+use flotilla_core::check::failure_search::check_names;
 use flotilla_core::sim::{Endurance, RunMode, bounds};
 use flotilla_core::types::{Duration, InjectedBug, Level, units};
 use flotilla_core::view::SettingChange;
@@ -191,7 +192,8 @@ pub struct SweepArgs {
     /// Add the runs listed in this file, one `MODE SEED [LEVEL]` per line (repeatable)
     #[arg(long, value_name = "FILE")]
     pub also: Vec<PathBuf>,
-    /// Fail unless every situation in the coverage report occurred at least once
+    /// Fail unless every situation in the coverage report occurred at least once, and every check
+    /// compared something in each mode where it applies
     #[arg(long)]
     pub require_coverage: bool,
     /// Run only shard I of N, counting from 1
@@ -222,6 +224,15 @@ pub struct MutantsArgs {
     /// The number of seeds to try in each fault mode
     #[arg(long, value_name = "N", default_value_t = crate::mutants::SEEDS)]
     pub seeds: u64,
+    /// Use only this fault mode (repeatable)
+    #[arg(long, value_name = "MODE", value_parser = mode(), hide_possible_values = true)]
+    pub mode: Vec<RunMode>,
+    /// Count only the failures of this check, such as Linearizable. Runs go on past all others
+    #[arg(long, value_name = "NAME", value_parser = check)]
+    pub check: Option<&'static str>,
+    /// First try each bug's stored run in this directory, such as tests/seeds
+    #[arg(long, value_name = "DIR")]
+    pub stored: Option<PathBuf>,
     /// The number of parallel runs [default: one per CPU]
     #[arg(long, value_name = "J")]
     pub jobs: Option<NonZeroUsize>,
@@ -384,6 +395,14 @@ impl Shard {
     pub fn has(self, run_index: u64) -> bool {
         run_index % self.of == self.index
     }
+}
+
+fn check(name: &str) -> Result<&'static str, String> {
+    let found = check_names().find(|known| *known == name);
+    found.ok_or_else(|| {
+        let all = Vec::from_iter(check_names()).join(", ");
+        format!("there is no such check, choose one of {all}")
+    })
 }
 
 fn mode() -> impl TypedValueParser<Value = RunMode> {

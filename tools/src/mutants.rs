@@ -15,7 +15,9 @@ use serde_json::{Value, json};
 use std::num::NonZeroUsize;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
+use stored::{Run, Stored};
 
+mod stored;
 #[cfg(test)]
 mod tests;
 
@@ -24,7 +26,7 @@ pub const SEEDS: u64 = 2_000;
 
 struct Caught {
     runs: u64,
-    job: Job,
+    run: Run,
     problem: Problem,
     /// The event that shows that the bug has acted. Without one, the failure does not count.
     bug_event: Option<BugEvent>,
@@ -76,14 +78,28 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
         [] => InjectedBug::ALL,
         some => some,
     };
-    let jobs = jobs(args.seeds);
+    let jobs = match args.mode.as_slice() {
+        [] => jobs(&survivable_modes(), args.seeds),
+        some => jobs(some, args.seeds),
+    };
 
     let mut missed = 0;
     let mut rows = Vec::new();
     for bug in mutants {
         let bar = pool::bar(jobs.len() as u64, args.json);
         bar.set_message(bug.name());
-        let caught = search(*bug, &jobs, args.jobs, &bar)?;
+        let search = Search {
+            bug: *bug,
+            only: args.check,
+            threads: args.jobs,
+        };
+        let mut caught = None;
+        if let Some(directory) = &args.stored {
+            caught = search.failure_of(Stored::read(directory, *bug)?.run)?;
+        }
+        if caught.is_none() {
+            caught = search.first_failure(&jobs, &bar)?;
+        }
         bar.finish_and_clear();
         let is_caught = caught.as_ref().is_some_and(|run| run.bug_event.is_some());
         missed += usize::from(!is_caught);
@@ -102,44 +118,57 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
     Ok(missed == 0)
 }
 
-/// The first seeds of the newest level, each in the modes whose faults a correct cluster survives.
-fn jobs(seeds: u64) -> Vec<Job> {
-    let modes = RunMode::ALL
-        .iter()
-        .copied()
-        .filter(|mode| mode.is_survivable());
-    let modes = modes.filter(|mode| *mode != RunMode::Calm);
+/// Lists the modes that have faults, all of which a correct cluster survives.
+fn survivable_modes() -> Vec<RunMode> {
+    let modes = RunMode::ALL.iter().copied();
+    Vec::from_iter(modes.filter(|mode| mode.is_survivable() && *mode != RunMode::Calm))
+}
+
+/// Returns the first seeds of the newest level, each in these modes.
+fn jobs(modes: &[RunMode], seeds: u64) -> Vec<Job> {
     (0..)
         .filter(|seed| RunMode::Storm.level_of(*seed) == Level::NEWEST)
         .take(seeds as usize)
-        .flat_map(|seed| modes.clone().map(move |mode| Job::new(mode, seed, None)))
+        .flat_map(|seed| modes.iter().map(move |mode| Job::new(*mode, seed, None)))
         .collect()
 }
 
-/// The first of these runs that fails with an injected bug.
-fn search(
+/// Switches on one bug.
+fn alone(bug: InjectedBug) -> Result<Mutants> {
+    Ok(Mutants::named(&[bug.name().into()])?)
+}
+
+/// The search for a run that fails with an injected bug.
+struct Search {
     bug: InjectedBug,
-    jobs: &[Job],
+    /// The only check whose failures count.
+    only: Option<&'static str>,
     threads: Option<NonZeroUsize>,
-    bar: &ProgressBar,
-) -> Result<Option<Caught>> {
-    let switched_on = Mutants::named(&[bug.name().into()])?;
-    let tally = pool::run(jobs, switched_on, threads, bar);
-    let Some(pool::FailedRun {
-        index,
-        job,
-        problem,
-        scenario,
-    }) = tally.first_failure
-    else {
-        return Ok(None);
-    };
-    Ok(Some(Caught {
-        runs: index + 1,
-        job,
-        bug_event: BugEvent::in_run(*scenario, &problem),
-        problem,
-    }))
+}
+
+impl Search {
+    fn failure_of(&self, run: Run) -> Result<Option<Caught>> {
+        let (outcome, scenario) = pool::finish(run.start(alone(self.bug)?).only(self.only));
+        Ok(outcome.problem.map(|problem| Caught {
+            runs: 1,
+            run,
+            bug_event: BugEvent::in_run(scenario, &problem),
+            problem,
+        }))
+    }
+
+    /// Returns the first of these runs that fails.
+    fn first_failure(&self, jobs: &[Job], bar: &ProgressBar) -> Result<Option<Caught>> {
+        let mutants = alone(self.bug)?;
+        let start = |job: Job| job.start(mutants).only(self.only);
+        let tally = pool::run(jobs, start, self.threads, bar);
+        Ok(tally.first_failure.map(|failed| Caught {
+            runs: failed.index + 1,
+            run: Run::Seed(failed.job),
+            bug_event: BugEvent::in_run(*failed.scenario, &failed.problem),
+            problem: failed.problem,
+        }))
+    }
 }
 
 fn print(bug: InjectedBug, caught: Option<&Caught>, tried: usize) {
@@ -147,11 +176,10 @@ fn print(bug: InjectedBug, caught: Option<&Caught>, tried: usize) {
     match caught {
         Some(caught) => {
             println!(
-                "{name:<40} {:>6} runs  {:<26} {} {}",
+                "{name:<40} {:>6} runs  {:<26} {}",
                 caught.runs,
                 caught.problem.name(),
-                caught.job.mode.name(),
-                caught.job.seed
+                caught.run
             );
             match &caught.bug_event {
                 Some(BugEvent {
@@ -170,13 +198,17 @@ fn print(bug: InjectedBug, caught: Option<&Caught>, tried: usize) {
 
 fn as_json(bug: InjectedBug, caught: Option<&Caught>) -> Value {
     let bug_event = caught.and_then(|caught| caught.bug_event.as_ref());
+    let job = caught.and_then(|caught| match caught.run {
+        Run::Seed(job) => Some(job),
+        Run::Scenario(_) => None,
+    });
     json!({
         "mutant": bug.name(),
         "says": bug.description(),
         "source": bug.source(),
         "runs": caught.map(|caught| caught.runs),
-        "mode": caught.map(|caught| caught.job.mode.name()),
-        "seed": caught.map(|caught| caught.job.seed),
+        "mode": job.map(|job| job.mode.name()),
+        "seed": job.map(|job| job.seed),
         "rule": caught.map(|caught| caught.problem.name()),
         "seen": caught.map(|caught| caught.problem.says()),
         "named": bug_event.map(|bug_event| &bug_event.caption),

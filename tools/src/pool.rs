@@ -3,7 +3,9 @@
 use crate::output;
 use crate::verdict_counts::VerdictCounts;
 use anyhow::{Context, Error, ensure};
-use flotilla_core::check::failure_search::{CheckedRun, Coverage, Failure, JudgedTime, Verdict};
+use flotilla_core::check::failure_search::{
+    CheckedRun, Comparisons, Coverage, Failure, JudgedTime, Verdict,
+};
 use flotilla_core::sim::{RunMode, Scenario, bounds};
 use flotilla_core::types::{Instant, Level, Mutants};
 use indicatif::{ProgressBar, ProgressStyle};
@@ -90,6 +92,7 @@ pub struct Outcome {
     pub simulated: Instant,
     pub coverage: Coverage,
     pub judged: JudgedTime,
+    pub comparisons: Comparisons,
     pub verdicts: VerdictCounts,
     pub problem: Option<Problem>,
 }
@@ -127,6 +130,7 @@ pub struct Tally {
     pub simulated: u64,
     pub coverage: Coverage,
     pub judged: JudgedTime,
+    pub comparisons: BTreeMap<RunMode, Comparisons>,
     /// The runs that reached each situation.
     pub reached: BTreeMap<String, Reached>,
     pub verdicts: VerdictCounts,
@@ -150,6 +154,14 @@ pub struct FailedRun {
 }
 
 impl Tally {
+    /// Lists the checks that apply in one of the modes, and have compared nothing there.
+    pub fn idle_checks(&self) -> impl Iterator<Item = String> {
+        self.comparisons.iter().flat_map(|(mode, comparisons)| {
+            let idle = comparisons.idle_in(*mode);
+            idle.map(|name| format!("comparisons of \"{name}\" in {}", mode.name()))
+        })
+    }
+
     /// Adds the outcome of the job at `index`. Jobs may finish in any order.
     fn add(&mut self, index: u64, job: Job, outcome: Outcome, scenario: Scenario) {
         self.runs += 1;
@@ -157,6 +169,8 @@ impl Tally {
         self.simulated += outcome.simulated.0;
         self.coverage.add(&outcome.coverage);
         self.judged.add(&outcome.judged);
+        let comparisons = self.comparisons.entry(job.mode).or_default();
+        comparisons.add(&outcome.comparisons);
         self.verdicts.add(outcome.verdicts);
 
         for (situation, _) in situations(&outcome.coverage).filter(|(_, count)| *count > 0) {
@@ -212,6 +226,8 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
     let problem = match verdict {
         Ok(Verdict::Passed) => None,
         Ok(Verdict::Failed(failure)) => Some(Problem::Failure(failure)),
+        // The core's assertions are checks too, but no run can go on past them.
+        Err(_) if run.counts_one_check() => None,
         Err(_) => Some(Problem::Panic(PANIC.with(|text| text.borrow().clone()))),
     };
     let world = run.world();
@@ -220,6 +236,7 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
         simulated: world.now(),
         coverage: run.coverage().clone(),
         judged: run.judged_time(),
+        comparisons: run.comparisons(),
         verdicts: VerdictCounts::of(run.checker()),
         problem,
     };
@@ -230,7 +247,7 @@ pub fn finish(mut run: CheckedRun) -> (Outcome, Scenario) {
 /// thread found one first.
 pub fn run(
     jobs: &[Job],
-    mutants: Mutants,
+    start: impl Fn(Job) -> CheckedRun + Sync,
     threads: Option<NonZeroUsize>,
     bar: &ProgressBar,
 ) -> Tally {
@@ -256,7 +273,7 @@ pub fn run(
                         return;
                     }
 
-                    let (outcome, scenario) = finish(job.start(mutants));
+                    let (outcome, scenario) = finish(start(*job));
                     let mut tally = tally.lock().unwrap_or_else(PoisonError::into_inner);
                     if outcome.problem.is_some() {
                         stop.fetch_min(index, Ordering::Relaxed);

@@ -5,14 +5,15 @@ use crate::pool::{Tally, situations};
 use crate::sweep::ShrunkFailure;
 use anstream::println;
 use console::style;
-use flotilla_core::check::failure_search::{Counts, Coverage};
+use flotilla_core::check::failure_search::{Counts, Coverage, applies, check_names};
 use serde_json::{Map, Value, json};
 use std::time::Duration;
 
 /// A situation is rare if at most one run in this many has it.
 const RARE: u64 = 100;
 
-/// Prints a sweep's result. `missing` has the required situations that never came up.
+/// Prints a sweep's result. `missing` has the required situations and comparisons that never came
+/// up.
 pub fn sweep(
     args: &SweepArgs,
     tally: &Tally,
@@ -21,7 +22,7 @@ pub fn sweep(
     missing: &[String],
 ) {
     if args.json {
-        println!("{}", as_json(args, tally, elapsed, found));
+        println!("{}", as_json(args, tally, elapsed, found, missing));
         return;
     }
 
@@ -36,6 +37,7 @@ pub fn sweep(
         simulated / seconds
     );
     coverage(&tally.coverage);
+    comparisons(tally);
     judged(tally);
     print_rare(tally);
     println!("{}", tally.verdicts);
@@ -68,6 +70,48 @@ pub fn coverage(coverage: &Coverage) {
             0 => println!("{}", style(line).yellow()),
             _ => println!("{line}"),
         }
+    }
+}
+
+/// Prints a table of the comparisons, with a row for each check and a column for each mode. A row
+/// stands out if its check is idle in a mode where it applies.
+fn comparisons(tally: &Tally) {
+    println!("comparisons of each check in each mode (-: none, and none required):");
+    let modes = tally.comparisons.keys().zip(1..);
+    let legend = Vec::from_iter(modes.map(|(mode, column)| format!("{column} {}", mode.name())));
+    for line in legend.chunks(5) {
+        println!("  {}", line.join(", "));
+    }
+    let columns = String::from_iter((1..=legend.len()).map(|column| format!("{column:>5}")));
+    println!("  {:<25}{columns}", "");
+
+    for name in check_names() {
+        let cells = tally.comparisons.iter().map(|(mode, comparisons)| {
+            let count = comparisons.of(name);
+            (count > 0 || applies(name, *mode)).then_some(count)
+        });
+        let cells = Vec::from_iter(cells);
+        let texts = cells
+            .iter()
+            .map(|cell| cell.map_or("-".into(), abbreviated));
+        let row = String::from_iter(texts.map(|text| format!("{text:>5}")));
+
+        let line = format!("  {name:<25}{row}");
+        if cells.contains(&Some(0)) {
+            println!("{}", style(line).yellow());
+        } else if cells.iter().any(Option::is_some) {
+            println!("{line}");
+        }
+    }
+}
+
+/// Formats a count in at most four characters.
+fn abbreviated(count: u64) -> String {
+    match count {
+        ..10_000 => count.to_string(),
+        10_000..1_000_000 => format!("{}k", count / 1_000),
+        1_000_000..1_000_000_000 => format!("{}M", count / 1_000_000),
+        _ => format!("{}G", count / 1_000_000_000),
     }
 }
 
@@ -141,10 +185,15 @@ fn as_json(
     tally: &Tally,
     elapsed: Duration,
     found: Option<&ShrunkFailure>,
+    missing: &[String],
 ) -> Value {
     let size = |counts: Counts| json!({"actions": counts.actions, "nodes": counts.nodes, "end_us": counts.end.0});
     let judged = tally.judged.percentages();
     let judged = Map::from_iter(judged.map(|(name, percent)| (name.into(), percent.into())));
+    let comparisons = tally.comparisons.iter().map(|(mode, comparisons)| {
+        let counts = check_names().map(|name| (name, comparisons.of(name)));
+        (mode.name(), Value::from_iter(counts))
+    });
 
     json!({
         "seeds": [args.seeds.start, args.seeds.end],
@@ -154,10 +203,12 @@ fn as_json(
         "simulated_us": tally.simulated,
         "seconds": elapsed.as_secs_f64(),
         "covered": counts(&tally.coverage),
+        "comparisons": Value::from_iter(comparisons),
+        "missing": missing,
         "judged_percent": judged,
         "undecided": tally.verdicts.given_up,
-    "answers": tally.verdicts.answers,
-    "undecided_answers": tally.verdicts.undecided,
+        "answers": tally.verdicts.answers,
+        "undecided_answers": tally.verdicts.undecided,
         "failure": found.map(|found| json!({
             "mode": found.job.mode.name(),
             "seed": found.job.seed,

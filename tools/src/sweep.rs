@@ -35,7 +35,7 @@ pub struct ShrunkFailure {
 }
 
 /// Runs the sweep and prints its result. Returns false if an invariant failed, a required situation
-/// never came up, or too many answers stay undecided.
+/// or comparison never came up, or too many answers stay undecided.
 pub fn run(args: &SweepArgs) -> Result<bool> {
     let mutants = Mutants::named(&args.mutant)?;
     let jobs = jobs(args)?;
@@ -48,7 +48,7 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
     pool::capture_panics();
     let bar = pool::bar(jobs.len() as u64, args.json);
     let began = time::Instant::now();
-    let tally = pool::run(&jobs, mutants, args.jobs, &bar);
+    let tally = pool::run(&jobs, |job| job.start(mutants), args.jobs, &bar);
     bar.finish_and_clear();
     let elapsed = began.elapsed();
 
@@ -57,9 +57,12 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
         Some(failed) => Some(shrink(args, failed.clone())?),
     };
     // A sweep that stopped at a failure has not made all its runs.
-    let required = args.require_coverage && found.is_none();
-    let missing = pool::situations(&tally.coverage).filter(|(_, count)| required && *count == 0);
-    let missing: Vec<String> = missing.map(|(situation, _)| situation).collect();
+    let mut missing = Vec::new();
+    if args.require_coverage && found.is_none() {
+        let unreached = pool::situations(&tally.coverage).filter(|(_, count)| *count == 0);
+        missing.extend(unreached.map(|(situation, _)| situation));
+        missing.extend(tally.idle_checks());
+    }
 
     report::sweep(args, &tally, elapsed, found.as_ref(), &missing);
     Ok(found.is_none() && missing.is_empty() && !tally.verdicts.are_too_few())

@@ -430,7 +430,7 @@ fn bless(sh: &Shell) -> Result<()> {
         "golden::",
         "every_script_names_its_source",
         "documents::",
-        "mutants::",
+        "every_injected_bug_fails_its_recorded_check",
         "quotations::",
     ];
     cmd!(sh, "cargo test --locked {tests...} -- {modules...}")

@@ -186,10 +186,9 @@ fn sweep(sh: &Shell) -> Result<()> {
     build_programs(sh)?;
     let program = files::cargo_target()?.join("debug/flotilla-tools");
     let fixed = format!("0..{FIXED_SEEDS}");
-    let also = ["failed", "rare"].map(|name| format!("--also=tests/seeds/{name}.txt"));
     let run = cmd!(
         sh,
-        "{program} sweep --seeds {fixed} {also...} --require-coverage"
+        "{program} sweep --seeds {fixed} --also tests/seeds/rare.txt --require-coverage"
     );
     let report = job::run(&format!("Running the fixed seeds: {fixed}"), run)?;
     progress::say_unless_verbose(&report);

@@ -28,11 +28,13 @@ mod wakeups;
 
 pub(crate) use any_scenario::ScenarioApplications;
 
+use super::comparisons::Comparisons;
 use super::liveness_coverage::JudgedTime;
 use discovery::{Discovery, is_sentinel_message};
 use flotilla_replica::ClientId;
 use flotilla_sim::{
-    Client, ConnectionEvent, Node, Place, RunMode, SimEventKind, Step, World, all_faults_undone,
+    Client, ConnectionEvent, Node, Place, RunMode, SimEventKind, Step, Traffic, World,
+    all_faults_undone,
 };
 use flotilla_types::{Duration, Instant, NodeId};
 use history::{Call, History, HistoryEvent, Op, Topic};
@@ -78,6 +80,8 @@ pub(super) struct Applications {
     longest_timeout: Duration,
     /// The latest look at which a client was not [served](is_served).
     faulty_at: BTreeMap<ClientId, Instant>,
+    /// The replies and messages that each check has judged.
+    pub compared: Comparisons,
 }
 
 fn named(name: &'static str, judged: CheckResult) -> Result<(), (&'static str, String)> {
@@ -171,10 +175,13 @@ impl Applications {
             .filter(|event| !is_sentinel_message(event))
         {
             if let Some(judged) = self.scripted_replies.judge(event, self.is_calm) {
+                let is_reply = matches!(event.traffic, Traffic::Reply(_));
+                self.compared.count("Dialogues", is_reply.into());
                 named("Dialogues", judged)?;
                 continue;
             }
             for history_event in self.history.add(now, event) {
+                self.count(&history_event);
                 self.judge(&history_event)?;
             }
         }
@@ -264,6 +271,32 @@ impl Applications {
                 time.count(span, name, true);
             }
         }
+    }
+
+    /// Counts a reply or a message as a comparison of the checks whose subject it is.
+    fn count(&mut self, history_event: &HistoryEvent) {
+        let name = match history_event {
+            HistoryEvent::Message { .. } => "Numbered messages",
+            HistoryEvent::Notified { key, .. } if key.starts_with("noted:") => "Notifications",
+            HistoryEvent::Ended(op) if self.history[*op].is_done() => {
+                let op = &self.history[*op];
+                let watches = op.watches.len() as u64;
+                self.compared.extend([("Replies", 1), ("Watch", watches)]);
+                match op.topic {
+                    Topic::Lists => "Appends",
+                    Topic::Accounts if transfers::is_audit(op) => "Total",
+                    Topic::Jobs => "Jobs",
+                    Topic::Groups => "Groups",
+                    Topic::Scans if op.calls[0].name().ends_with("SCAN") => "Scans",
+                    Topic::Locks => "Locks",
+                    Topic::Shares if self.is_calm => "Shares",
+                    Topic::Tracked => "Local caches",
+                    _ => return,
+                }
+            }
+            _ => return,
+        };
+        self.compared.count(name, 1);
     }
 
     fn judge(&mut self, history_event: &HistoryEvent) -> Result<(), (&'static str, String)> {

@@ -21,6 +21,7 @@ pub(crate) mod shrink;
 mod tests;
 pub(crate) mod verdict;
 
+pub use crate::comparisons::{Comparisons, applies, check_names};
 pub use crate::liveness_coverage::JudgedTime;
 pub use coverage::{Coverage, CoverageMark};
 pub use impact::{check_to_end, continue_to_harm, first_harm};

@@ -408,7 +408,10 @@ impl Checker {
     }
 
     pub(crate) fn count(&mut self, check: Check) {
-        self.comparisons[check.index()] += 1;
+        let is_suspended = self.allows_several_histories
+            && !check.survives_old_disks()
+            && !matches!(check, Check::Slow(_));
+        self.comparisons[check.index()] += u64::from(!is_suspended);
     }
 
     /// Forgets all facts about the old cluster when a new one replaces it. Faults of disks and

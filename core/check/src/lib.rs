@@ -10,8 +10,10 @@
 //! - Checked in randomized tests, or if a scenario names them: `slow_invariants` and `liveness`.
 //! - The searches: `failure_search` makes random runs and shrinks their failures, and
 //!   `custom_rules` does so for a user's Raft rules.
+//! - Whether a check has had anything to do: `comparisons` and `liveness_coverage`.
 
 mod applications;
+mod comparisons;
 mod custom_rules;
 mod expected_violations;
 #[doc(alias = "randomized testing")]

@@ -25,7 +25,7 @@ mod tests;
 mod writes;
 
 use super::liveness_coverage::JudgedTime;
-use super::slow_invariants::disk_usage;
+use super::slow_invariants::disk_usage::DiskUsage;
 use flotilla_sim::{Cause, Scenario, Step, World};
 use flotilla_types::{Duration, Instant};
 use health::Health;
@@ -49,6 +49,7 @@ pub(super) struct LivenessChecker {
     late_writes: late_writes::LateWrites,
     overload: overload::Overload,
     writes: writes::Writes,
+    disk_usage: DiskUsage,
     pub repair: repair::Repair,
 }
 
@@ -82,9 +83,19 @@ impl LivenessChecker {
         self.look(world)
     }
 
-    fn oversized_directory(&self, world: &World, step: &Step) -> Option<String> {
+    fn oversized_directory(&mut self, world: &World, step: &Step) -> Option<String> {
         let is_bounded = |node| !self.health.hung_snapshots.contains(&node);
-        disk_usage::observe(world, step, self.health.largest_entry, is_bounded)
+        (self.disk_usage).observe(world, step, self.health.largest_entry, is_bounded)
+    }
+
+    /// Returns the comparisons of the checks that judge events, and not spans of time.
+    pub(super) fn comparisons(&self) -> [(&'static str, u64); 4] {
+        [
+            ("Bounded work", self.retransmission.compared),
+            ("Folder", self.disk_usage.compared),
+            ("Expired keys", self.expired.compared),
+            ("Late writes", self.late_writes.compared),
+        ]
     }
 
     fn look(&mut self, world: &World) -> Option<(&'static str, String)> {

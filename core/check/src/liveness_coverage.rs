@@ -17,6 +17,8 @@ pub struct JudgedTime(SmallMap<&'static str, Share>);
 #[derive(Clone, Copy, Debug, Default)]
 struct Share {
     judged: Duration,
+    /// The number of spans that `judged` consists of.
+    samples: u64,
     /// The whole time of the runs that have the invariant.
     watched: Duration,
 }
@@ -28,6 +30,7 @@ impl JudgedTime {
         let share = self.0.get_or_default(name);
         if is_judged {
             share.judged = share.judged + span;
+            share.samples += 1;
         }
     }
 
@@ -42,8 +45,18 @@ impl JudgedTime {
         for (name, added) in other.0.iter() {
             let share = self.0.get_or_default(name);
             share.judged = share.judged + added.judged;
+            share.samples += added.samples;
             share.watched = share.watched + added.watched;
         }
+    }
+
+    /// Returns each invariant with the number of samples that it has judged. A part of one, such as
+    /// "Late (leaders)", has the name of the whole here.
+    pub(super) fn samples(&self) -> impl Iterator<Item = (&'static str, u64)> {
+        self.0.iter().map(|(&name, share)| {
+            let whole = name.split_once(" (").map_or(name, |(whole, _)| whole);
+            (whole, share.samples)
+        })
     }
 
     /// Returns each invariant with the percentage of its runs' time that it has judged.

@@ -2,7 +2,8 @@
 //! scenario can name one.
 //!
 //! Each sees every step in its `observe`, which returns a description of what is wrong.
-//! `failure_search/mode_checks.rs` gives them their names, and says in which modes they apply.
+//! Its field `compared` counts its [comparisons](crate::comparisons).
+//! `failure_search/mode_checks.rs` gives them their names, and says in which modes they run.
 
 pub(crate) mod clock_jumps;
 pub(crate) mod deadlines;

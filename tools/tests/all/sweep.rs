@@ -1,6 +1,6 @@
 //! `cargo xtask sweep` fails when it should.
 
-use flotilla_core::check::failure_search::{CheckedRun, Verdict};
+use flotilla_core::check::failure_search::{CheckedRun, Verdict, applies};
 use flotilla_core::sim::{RunMode, Scenario};
 use std::fs;
 use std::process::Command;
@@ -30,6 +30,28 @@ fn a_situation_that_never_came_up_fails_if_coverage_is_required() {
     let (_, missing) = text.split_once("Missing coverage").expect("a list");
     assert!(missing.contains("disks wiped"), "{text}");
     assert!(!missing.contains("leaders elected"), "{text}");
+}
+
+/// A single run of `storm` lacks many of the mode's faults, and so leaves some checks idle.
+#[test]
+fn a_check_that_compared_nothing_fails_only_where_it_applies() {
+    let (_, text) = sweep("storm 0", &["--require-coverage", "--json"]);
+    let report: serde_json::Value = serde_json::from_str(&text).expect("JSON");
+    let missing = report["missing"].as_array().expect("a list");
+
+    let mut idle = Vec::new();
+    for (mode, counts) in report["comparisons"].as_object().expect("a table") {
+        for (check, count) in counts.as_object().expect("a table") {
+            let applies = applies(check, RunMode::named(mode).expect("a mode"));
+            let is_listed =
+                missing.contains(&format!("comparisons of \"{check}\" in {mode}").into());
+            assert_eq!(is_listed, applies && count == 0, "{check} in {mode}");
+            idle.extend(is_listed.then_some(check));
+        }
+    }
+    assert!(!idle.is_empty());
+    assert_eq!(report["comparisons"]["calm"]["Election Safety"], 1);
+    assert_eq!(report["comparisons"]["calm"]["Jobs"], 0);
 }
 
 #[test]

@@ -19,9 +19,14 @@ fn changes(call: &Call, key: &str) -> bool {
     call.key() == key && !reads(call) && call.reply != Reply::Nil && !finds_nothing
 }
 
+/// Tells whether the operation has read all accounts.
+pub(super) fn is_audit(op: &Op) -> bool {
+    op.is_done() && op.calls.len() >= ACCOUNTS && op.calls.iter().all(reads)
+}
+
 /// Checks that an operation that reads all accounts finds a total of 0, with which they began.
 pub(super) fn judge_total(op: &Op) -> CheckResult {
-    if !op.is_done() || op.calls.len() < ACCOUNTS || !op.calls.iter().all(reads) {
+    if !is_audit(op) {
         return Ok(());
     }
     let amount = |call: &Call| call.reply.texts().pop().and_then(|text| text.parse().ok());

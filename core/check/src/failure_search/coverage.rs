@@ -5,7 +5,7 @@
 //!
 //! ```text
 //! cargo llvm-cov run --no-report --profile quick -p flotilla-tools -- \
-//!     sweep --seeds 0..50 --also tests/seeds/failed.txt
+//!     sweep --seeds 0..50 --also tests/seeds/rare.txt
 //! cargo llvm-cov report --profile quick --show-missing-lines -p flotilla-raft -p flotilla-replica
 //! ```
 //!

@@ -43,7 +43,7 @@ fn run(scenario: Scenario, until: Duration) -> (World, Vec<(Instant, Place, SimE
     (world, events)
 }
 
-fn stop_of_n3(scenario: Scenario) -> Option<StopError> {
+pub(super) fn stop_of_n3(scenario: Scenario) -> Option<StopError> {
     let (_, events) = run(scenario, Duration::secs(8));
     events.into_iter().find_map(|(_, place, kind)| match kind {
         SimEventKind::Stopped { error } if place == Place::Node(NodeId(3)) => Some(error),
@@ -52,7 +52,7 @@ fn stop_of_n3(scenario: Scenario) -> Option<StopError> {
 }
 
 /// n1 and n2 forget 30 writes. n3 returns at 5 s, and a client reads there.
-fn old_volumes(settings: &str, more: &str) -> Scenario {
+pub(super) fn old_volumes(settings: &str, more: &str) -> Scenario {
     let actions = format!(
         "{{ at = '1s', do = 'keep_image', node = 1, image = 'one' }},
         {{ at = '1s', do = 'keep_image', node = 2, image = 'two' }},

@@ -1,16 +1,17 @@
 //! The checks of a mode: the slow ones that it adds, and its exceptions from the usual ones.
 
 use super::run::Verdict;
-use super::verdict::{self, Failure, reasons_not_idle};
+use super::verdict::{self, Failure, PROGRESS, REST, reasons_not_idle};
 use crate::Checker;
 use crate::applications::{self, Applications, ScenarioApplications};
+use crate::comparisons::Comparisons;
 use crate::liveness::LivenessChecker;
 use crate::liveness_coverage::JudgedTime;
 use crate::slow_invariants::NAMES;
 use crate::slow_invariants::clock_jumps::ClockJumps;
 use crate::slow_invariants::deadlines::DeadlineChecker;
 use crate::slow_invariants::disconnected_clients::{self, DisconnectedClients};
-use crate::slow_invariants::disk_usage;
+use crate::slow_invariants::disk_usage::{self, DiskUsage, ENTRY_BYTES};
 use crate::slow_invariants::expiry::Expiry;
 use crate::slow_invariants::fallback_alerts::Fallbacks;
 use crate::slow_invariants::leases::Leases;
@@ -25,12 +26,15 @@ use crate::slow_invariants::terms_and_votes::TermsAndVotes;
 use crate::slow_invariants::true_copies::TrueCopies;
 use flotilla_sim::{Place, RunMode, Scenario, SimEventKind, Step, World};
 use flotilla_storage::segment_sequence;
-use flotilla_types::{Duration, Instant, Rng};
+use flotilla_types::{Duration, Instant, List, Rng};
 
 /// The most steps of a run. Runs that become idle take far fewer steps than this.
 const MAX_STEPS: u64 = 400_000;
 /// The mean interval between tests for an idle cluster.
 pub(super) const IDLE_TEST_INTERVAL: Duration = Duration::millis(500);
+
+/// The name of a slow check that has failed, and what it saw.
+type Wrong = (&'static str, String);
 
 #[derive(Clone, Debug)]
 pub(crate) struct ModeChecks {
@@ -38,7 +42,12 @@ pub(crate) struct ModeChecks {
     mode: Option<RunMode>,
     /// Whether the slow checks run. The exceptions apply in any case.
     pub has_slow_checks: bool,
+    /// The only check whose failures count, if there is one. The applications' checks report one
+    /// failure in a step, and so do those of liveness, so they can still hide each other.
+    pub only: Option<&'static str>,
     pub max_steps: u64,
+    /// The comparisons of the checks that have no state of their own.
+    compared: Comparisons,
     idle_test_at: Instant,
     pub applications: Option<Applications>,
     clocks: ClockJumps,
@@ -60,20 +69,23 @@ pub(crate) struct ModeChecks {
     durability: DurabilityChecker,
     terms: TermsAndVotes,
     reads: Reads,
+    disk_usage: DiskUsage,
 }
 
 impl ModeChecks {
     /// Sets up the checks for a run. From `calm_from` on, nothing disturbs the cluster.
     pub fn new(scenario: &Scenario, mode: Option<RunMode>, calm_from: Instant) -> ModeChecks {
-        // Injected bugs of other subjects turn off what these checks test.
         let may_forget = matches!(
             mode,
             Some(RunMode::Swarm | RunMode::OneBadDisk | RunMode::DisksBeyond)
         );
+        // Some injected bugs turn off what `TrueCopies` tests.
         let has_guards = scenario.mutants.keeps_guards();
         ModeChecks {
             has_slow_checks: true,
+            only: None,
             max_steps: MAX_STEPS,
+            compared: Comparisons::default(),
             idle_test_at: calm_from + IDLE_TEST_INTERVAL,
             true_copies: (may_forget && has_guards).then(TrueCopies::default),
             applications: Applications::of(mode),
@@ -95,7 +107,46 @@ impl ModeChecks {
             durability: DurabilityChecker::of(mode),
             terms: TermsAndVotes::default(),
             reads: Reads::default(),
+            disk_usage: DiskUsage::default(),
         }
+    }
+
+    /// Tells whether a failure of the check with this name ends the run.
+    pub fn counts(&self, name: &str) -> bool {
+        self.only.is_none_or(|only| only == name)
+    }
+
+    /// Returns the comparisons of the slow checks, apart from the samples of judged time.
+    pub fn comparisons(&self) -> Comparisons {
+        let mut all = self.compared.clone();
+        all.extend([
+            ("Contents", self.reference.compared),
+            ("Departures", self.disconnected.compared),
+            ("Expiry", self.expiry.compared),
+            ("Folder", self.disk_usage.compared),
+            ("Leases", self.leases.compared),
+            ("Messages", self.terms.compared),
+            ("Promises", self.durability.compared),
+            ("Reads", self.reads.compared),
+            ("Restart", self.recoverability.compared),
+            ("Returns", self.rejoin.compared),
+            ("Snapshots", self.snapshots.compared),
+            ("True alerts", self.fallbacks.compared),
+        ]);
+
+        if let Some(data_loss) = &self.data_loss {
+            all.count("Histories", data_loss.compared);
+        }
+        if let Some(true_copies) = &self.true_copies {
+            all.add(&true_copies.compared);
+        }
+        if let Some(applications) = &self.applications {
+            all.add(&applications.compared);
+        }
+        if let Some(liveness) = &self.liveness {
+            all.extend(liveness.comparisons());
+        }
+        all
     }
 
     /// Checks a step, with the usual checks of `checker` too. Returns the first failure.
@@ -111,6 +162,10 @@ impl ModeChecks {
         }
         if self.mode == Some(RunMode::Swarm) && makes_disk_forget(world, step) {
             checker.allows_several_histories = true;
+        }
+        if self.only.is_some() {
+            // The checker keeps only so many violations, and the earlier ones have not counted.
+            checker.violations = List::default();
         }
         if self.are_invariants_on() {
             checker.check_step(world, step);
@@ -162,6 +217,8 @@ impl ModeChecks {
         let demanded = (survivable && must_become_idle) || unnoticed.is_some();
         why.extend(unnoticed);
         if why.is_empty() || (over && !demanded) {
+            self.compared
+                .extend([(PROGRESS, demanded.into()), (REST, 1)]);
             return Some(Verdict::Passed);
         }
         if over {
@@ -224,12 +281,14 @@ impl ModeChecks {
         if self.has_slow_checks
             && let Some(true_copies) = &mut self.true_copies
             && let Some(seen) = true_copies.observe(world, step)
+            && self.counts(seen.0)
         {
             return Some(wrong(seen));
         }
 
         if let Some(data_loss) = &mut self.data_loss {
             let lost = data_loss.observe(world, step);
+            let lost = lost.filter(|_| self.only.is_none_or(|only| only == "Histories"));
             if lost.is_some() || data_loss.is_majority_wrong {
                 return lost.map(|seen| wrong(("Histories", seen)));
             }
@@ -238,14 +297,17 @@ impl ModeChecks {
         if let Some(liveness) = &mut self.liveness {
             let unnoticed = liveness.repair.observe(world, step);
             if liveness.repair.is_cache_altered() {
+                let unnoticed = unnoticed.filter(|_| self.counts("Repair"));
                 return unnoticed.map(|seen| wrong(("Repair", seen)));
             }
         }
 
         let mut violations = checker.violations().iter();
-        match violations.find(|seen| !verdict::is_allowed(self.mode, seen.check)) {
+        let counts = |check| !verdict::is_allowed(self.mode, check) && self.counts(check.name());
+        match violations.find(|seen| counts(seen.check)) {
             Some(violation) => Some(Failure::CheckFailed(violation.clone())),
             None if !self.has_slow_checks => None,
+            None if self.only.is_some_and(|only| !NAMES.contains(&only)) => None,
             None if checker.allows_several_histories => {
                 self.server_checks(checker, world, step).map(wrong)
             }
@@ -253,82 +315,80 @@ impl ModeChecks {
         }
     }
 
-    /// Runs the slow checks that look at each server alone, and so hold for several histories.
-    fn server_checks(
+    /// Runs one slow check, if it `holds` in this mode and its failures count.
+    fn run(
         &mut self,
-        checker: &Checker,
-        world: &World,
-        step: &Step,
-    ) -> Option<(&'static str, String)> {
-        let results = [
-            ("Restart", self.recoverability.observe(world, step, checker)),
-            ("Snapshots", self.snapshots.observe(world, step, checker)),
-            ("True alerts", self.fallbacks.observe(world, step)),
-        ];
-        results
-            .into_iter()
-            .find_map(|(name, seen)| Some((name, seen?)))
+        name: &'static str,
+        holds: bool,
+        check: impl FnOnce(&mut ModeChecks) -> Option<String>,
+    ) -> Option<Wrong> {
+        if !holds || !self.counts(name) {
+            return None;
+        }
+        Some((name, check(self)?))
     }
 
-    /// Runs the checks that are too slow for every run. Returns the name of the first that
-    /// fails, and what it saw.
-    fn slow_checks(
-        &mut self,
-        checker: &Checker,
-        world: &World,
-        step: &Step,
-    ) -> Option<(&'static str, String)> {
-        if let Some(applications) = &mut self.applications {
-            applications.observe_servers(world, step);
-            let is_served = |client| applications::is_served(world, client);
-            if let Err(wrong) = applications.observe(step.time, step.traffic(), is_served) {
-                return Some(wrong);
-            }
-            if let Err(wrong) = applications.check_timeouts(world) {
-                return Some(wrong);
-            }
-            if let Some(wrong) = applications.discovery.observe(world, step) {
-                return Some(("Discovery", wrong));
-            }
+    /// Runs the slow checks that look at each server alone, and so hold for several histories.
+    fn server_checks(&mut self, checker: &Checker, world: &World, step: &Step) -> Option<Wrong> {
+        #[rustfmt::skip]
+        let results = [
+            self.run("Restart", true, |all| all.recoverability.observe(world, step, checker)),
+            self.run("Snapshots", true, |all| all.snapshots.observe(world, step, checker)),
+            self.run("True alerts", true, |all| all.fallbacks.observe(world, step)),
+        ];
+        results.into_iter().flatten().next()
+    }
+
+    fn application_checks(&mut self, world: &World, step: &Step) -> Result<(), Wrong> {
+        let Some(applications) = &mut self.applications else {
+            return Ok(());
+        };
+        applications.observe_servers(world, step);
+        let is_served = |client| applications::is_served(world, client);
+        applications.observe(step.time, step.traffic(), is_served)?;
+        applications.check_timeouts(world)?;
+        match applications.discovery.observe(world, step) {
+            Some(seen) => Err(("Discovery", seen)),
+            None => Ok(()),
+        }
+    }
+
+    /// Runs the checks that are too slow for every run. Returns the first that fails.
+    fn slow_checks(&mut self, checker: &Checker, world: &World, step: &Step) -> Option<Wrong> {
+        if let Err(wrong) = self.application_checks(world, step)
+            && self.counts(wrong.0)
+        {
+            return Some(wrong);
         }
 
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
         let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
         let is_calm = self.mode == Some(RunMode::Calm);
-        let second_history = is_survivable.then(|| verdict::second_history(step));
-        let mut calm = None;
-        let mut directory = None;
         if is_calm {
-            calm = verdict::disturbance(world, step);
-            directory = disk_usage::observe(world, step, disk_usage::ENTRY_BYTES, |_| true);
+            self.compared.count("Calm", verdict::ended_operations(step));
         }
-
         self.clocks.observe(step);
-        let clocks = &self.clocks;
-        let leases = self.leases.observe(world, step, clocks);
-        let terms = self.terms.observe(world, step);
-        let durability = self.durability.observe(world, step, checker);
-        let reads = self.reads.observe(world, step);
 
+        #[rustfmt::skip]
         let results = [
-            ("Contents", self.reference.observe(world, step)),
-            ("Departures", self.disconnected.observe(world, step)),
-            ("Promises", if is_survivable { durability } else { None }),
-            ("Messages", if clocks_keep_bound { terms } else { None }),
-            ("Leases", if clocks_keep_bound { leases } else { None }),
-            ("Late", self.deadlines.observe(world, step, clocks)),
-            ("Reads", if is_survivable { reads } else { None }),
-            ("Calm", calm),
-            ("True alerts", second_history.flatten()),
-            ("Folder", directory),
-            ("Expiry", self.expiry.observe(world, step)),
-            ("Returns", self.rejoin.observe(world, step)),
+            self.server_checks(checker, world, step),
+            self.run("Contents", true, |all| all.reference.observe(world, step)),
+            self.run("Departures", true, |all| all.disconnected.observe(world, step)),
+            self.run("Promises", is_survivable, |all| all.durability.observe(world, step, checker)),
+            self.run("Messages", clocks_keep_bound, |all| all.terms.observe(world, step)),
+            self.run("Leases", clocks_keep_bound, |all| all.leases.observe(world, step, &all.clocks)),
+            self.run("Late", true, |all| all.deadlines.observe(world, step, &all.clocks)),
+            self.run("Reads", is_survivable, |all| all.reads.observe(world, step)),
+            self.run("Calm", is_calm, |_| verdict::disturbance(world, step)),
+            self.run("True alerts", is_survivable, |_| verdict::second_history(step)),
+            self.run("Folder", is_calm, |all| all.disk_usage.observe(world, step, ENTRY_BYTES, |_| true)),
+            self.run("Expiry", true, |all| all.expiry.observe(world, step)),
+            self.run("Returns", true, |all| all.rejoin.observe(world, step)),
         ];
-        let wrong = results
-            .into_iter()
-            .find_map(|(name, seen)| Some((name, seen?)));
-        (self.server_checks(checker, world, step).or(wrong))
-            .or_else(|| self.liveness.as_mut()?.observe(world, step))
+        results.into_iter().flatten().next().or_else(|| {
+            let wrong = self.liveness.as_mut()?.observe(world, step);
+            wrong.filter(|(name, _)| self.counts(name))
+        })
     }
 }
 

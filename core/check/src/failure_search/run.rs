@@ -1,11 +1,11 @@
 //! One run with all checks, up to its verdict.
 
-use super::Coverage;
 use super::mode_checks::ModeChecks;
 use super::verdict::Failure;
-use crate::Checker;
+use super::{Comparisons, Coverage};
 use crate::liveness::LOOK_EVERY;
 use crate::liveness_coverage::JudgedTime;
+use crate::{Check, Checker};
 use flotilla_replica::Event;
 use flotilla_sim::{
     Endurance, FaultyRun, Observer, Place, RunMode, Scenario, SimEventKind, Step, World,
@@ -87,6 +87,19 @@ impl CheckedRun {
         }
     }
 
+    /// Lets only the failures of the check with this name count, if one is given. The run goes on
+    /// past all others.
+    #[must_use]
+    pub fn only(mut self, check: Option<&'static str>) -> CheckedRun {
+        self.checks.only = check;
+        self
+    }
+
+    #[must_use]
+    pub fn counts_one_check(&self) -> bool {
+        self.checks.only.is_some()
+    }
+
     /// Runs at most `max_steps` steps; `None` if there is no verdict yet.
     pub fn run(&mut self, max_steps: u64) -> Option<Verdict> {
         for _ in 0..max_steps {
@@ -107,6 +120,14 @@ impl CheckedRun {
 
     /// Takes one step, or tests whether the cluster is idle. Returns the verdict once there is one.
     fn step(&mut self) -> Option<Verdict> {
+        Some(match self.advance()? {
+            // A run that never becomes idle must end, whichever check counts.
+            Verdict::Failed(failure) if !self.checks.counts(failure.name()) => Verdict::Passed,
+            verdict => verdict,
+        })
+    }
+
+    fn advance(&mut self) -> Option<Verdict> {
         if self.are_faults_over() && self.checks.is_idle_test_due(self.world()) {
             let must_become_idle = self.must_become_idle();
             return self
@@ -116,7 +137,9 @@ impl CheckedRun {
 
         let step = self.run.step()?;
         self.coverage.observe(self.run.world(), &step);
-        self.check_invariants(&step);
+        if !self.counts_one_check() {
+            self.check_invariants(&step);
+        }
 
         if let Some(failure) = self
             .checks
@@ -187,6 +210,15 @@ impl CheckedRun {
         let mut time = self.judged_time.clone();
         time.set_run_length(self.counted_until.since(Instant::ZERO));
         time
+    }
+
+    /// Returns how many comparisons each check has made.
+    #[must_use]
+    pub fn comparisons(&self) -> Comparisons {
+        let mut all = self.checks.comparisons();
+        all.extend(Check::ALL.map(|check| (check.name(), self.checker.compared(check))));
+        all.extend(self.judged_time.samples());
+        all
     }
 
     #[must_use]

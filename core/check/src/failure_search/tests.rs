@@ -1,3 +1,4 @@
+use super::mismatch_tests::{old_volumes, stop_of_n3};
 use super::mode_checks::IDLE_TEST_INTERVAL;
 use super::run::{CheckedRun, Verdict};
 use super::shrink::Shrinking;
@@ -7,7 +8,7 @@ use flotilla_replica::{ClientId, Event};
 use flotilla_sim::{
     Action, Endurance, FaultyRun, Operation, RunMode, Scenario, SimEventKind, TimedAction, World,
 };
-use flotilla_types::{Duration, Instant, Level, Mutants, Rng};
+use flotilla_types::{Duration, HEADER, Instant, Level, Mutants, Rng};
 use proptest::prelude::*;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -98,12 +99,31 @@ fn two_modes_raise_the_level_of_a_running_cluster() {
     }
 }
 
-/// The sweep makes this run, which is in `tests/seeds/failed.txt`.
+/// The client's keep-alives are in step with the mean interval of the tests, whatever their phase.
 #[test]
-fn in_one_stored_run_every_test_for_an_idle_cluster_meets_a_keep_alive() {
-    let run = CheckedRun::new(RunMode::Calm, 77_000_471, Mutants::default());
-    let keep_alive = run.world().scenario().clients.keep_alive;
-    assert_eq!(IDLE_TEST_INTERVAL.0 % keep_alive.0, 0);
+fn keep_alives_do_not_hide_that_a_cluster_is_idle() {
+    let keep_alive = IDLE_TEST_INTERVAL;
+    for phase_ms in (0..keep_alive.0 / 1_000).step_by(20) {
+        let text = format!(
+            "{HEADER}\nname = 'n'\nend = '20s'\nnodes = 3\nclients.keep_alive = '{keep_alive}'
+            network.latency = '20ms'\nactions = [
+            {{ at = '1s', do = 'put', client = 1, key = 'k', value = 'v' }},
+            {{ at = '{}ms', do = 'heal' }}]",
+            2_000 + phase_ms
+        );
+        let scenario = Scenario::parse(&text).expect("well-formed");
+        let verdict = CheckedRun::replay(scenario, None).finish();
+        assert_eq!(verdict, Verdict::Passed, "{phase_ms} ms");
+    }
+}
+
+/// n1 and n2 return from old copies, and n3 comes back to a leader that lacks its entries.
+#[test]
+fn only_a_bug_that_forks_the_history_turns_off_the_defenses_against_old_disks() {
+    for (bug, stops) in [("repeats-under-load", true), ("votes-twice", false)] {
+        let scenario = old_volumes(&format!("mutants = ['{bug}']"), "");
+        assert_eq!(stop_of_n3(scenario).is_some(), stops, "{bug}");
+    }
 }
 
 /// Shrinking must not remove so many servers that the lost disks are no longer a minority.

@@ -7,7 +7,7 @@ use flotilla_raft::Role;
 use flotilla_replica::Replica;
 use flotilla_replica::monitoring::Alert;
 use flotilla_sim::{
-    ClientEvent, Node, RetryReason, RunMode, Scenario, SimEventKind, Status, Step, World,
+    ClientEvent, Node, RetryReason, RunMode, Scenario, SimEvent, SimEventKind, Status, Step, World,
     expectations,
 };
 use flotilla_types::{Duration, Instant, LogTime};
@@ -18,6 +18,8 @@ const EXPIRY_WITHIN: Duration = Duration::secs(1);
 
 /// The name of the check that a cluster becomes idle after its last fault.
 pub(crate) const PROGRESS: &str = "Progress";
+/// The name of the check that a run needs a bounded number of steps.
+pub(super) const REST: &str = "Rest";
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Failure {
@@ -49,7 +51,7 @@ impl Failure {
         match self {
             Failure::CheckFailed(violation) => violation.check.name(),
             Failure::NotIdle { .. } => PROGRESS,
-            Failure::TooManySteps { .. } => "Rest",
+            Failure::TooManySteps { .. } => REST,
             Failure::Wrong { name, .. } => name,
         }
     }
@@ -153,6 +155,13 @@ pub(super) fn disturbance(world: &World, step: &Step) -> Option<String> {
         None => return None,
     };
     Some(format!("{seen}, and nothing has failed"))
+}
+
+/// Counts the operations that end in this step.
+pub(super) fn ended_operations(step: &Step) -> u64 {
+    let ends =
+        |event: &&SimEvent| matches!(event.kind, SimEventKind::Client(ClientEvent::Answered(_)));
+    step.events.iter().filter(ends).count() as u64
 }
 
 /// Reports an alert about a contradicting report, for a run that has only one history.

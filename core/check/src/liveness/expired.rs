@@ -19,6 +19,8 @@ const EMPTY_REPLIES: [&[u8]; 4] = [b"$-1\r\n", b"*0\r\n", b":0\r\n", b":-2\r\n"]
 pub(super) struct Expired {
     /// By when all these keys have expired. `None` while a batch is in progress.
     expired_by: Option<Instant>,
+    /// The number of replies to requests that began after that.
+    pub(super) compared: u64,
 }
 
 impl Expired {
@@ -35,9 +37,11 @@ impl Expired {
                 if let Some(ttl) = time_to_live(&answered.operation) {
                     self.expired_by = Some(step.time + ttl + tolerance(world));
                 }
-                let expired = self
-                    .expired_by
-                    .filter(|at| *at < answered.invoked_at && finds_key(world, answered))?;
+                let expired = self.expired_by.filter(|at| *at < answered.invoked_at)?;
+                self.compared += 1;
+                if !finds_key(world, answered) {
+                    return None;
+                }
                 Some(format!(
                     "\"{}\" finds a key that had expired by {expired}",
                     answered.operation

@@ -12,6 +12,8 @@ const LONG_PAUSE: Duration = Duration::secs(1);
 pub(super) struct LateWrites {
     paused: SmallMap<NodeId, Instant>,
     connections: SmallMap<(ClientId, u32), Connection>,
+    /// The number of replies to clients that had given up.
+    pub(super) compared: u64,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -51,6 +53,8 @@ impl LateWrites {
                     let connection = self
                         .connections
                         .get_or_default((event.client, event.connection));
+                    let is_reply = matches!(event.traffic, Traffic::Reply(_));
+                    self.compared += u64::from(is_reply && connection.has_given_up);
                     let wrong = connection.observe(&event.traffic, is_paused)?;
                     Some(format!(
                         "connection {} of {} {wrong}",

@@ -8,7 +8,11 @@ use std::collections::BTreeSet;
 use std::ops::Range;
 
 #[derive(Clone, Debug, Default)]
-pub(super) struct RetransmissionChecker(SmallMap<(NodeId, NodeId), Account>);
+pub(super) struct RetransmissionChecker {
+    accounts: SmallMap<(NodeId, NodeId), Account>,
+    /// The number of messages that have added bytes to an account.
+    pub(super) compared: u64,
+}
 
 /// What one leader has sent to one run of a follower, in bytes.
 #[derive(Clone, Debug, Default)]
@@ -36,8 +40,10 @@ impl RetransmissionChecker {
                     let Payload::Peer(envelope) = &world.network().get(*message)?.payload else {
                         return None;
                     };
-                    let account = self.0.get_or_default((from, *to));
+                    let account = self.accounts.get_or_default((from, *to));
+                    let sent_before = account.sent;
                     account.add(&envelope.message);
+                    self.compared += u64::from(account.sent > sent_before);
                     let Account { sent, needed, excused, largest, .. } = *account;
                     if sent > needed * 3 / 2 + excused + 2 * largest {
                         return Some(format!("{from} has sent {sent} bytes of entries and snapshots to {to}, which needs {needed}"));
@@ -58,7 +64,7 @@ impl RetransmissionChecker {
     /// Resets the accounts of a restarted follower. Appends to its earlier run count as lost,
     /// because it rejects them.
     fn on_start(&mut self, world: &World, follower: NodeId) {
-        self.0.retain(|(_, to), _| *to != follower);
+        self.accounts.retain(|(_, to), _| *to != follower);
         for message in world.network().in_flight() {
             if let Payload::Peer(envelope) = &message.payload
                 && let Message::AppendRequest(append) = &envelope.message
@@ -66,7 +72,7 @@ impl RetransmissionChecker {
                 && !append.entries.is_empty()
             {
                 let link = (envelope.from, follower);
-                self.0.get_or_default(link).term = append.term;
+                self.accounts.get_or_default(link).term = append.term;
                 self.excuse(world, link, LossReason::Network);
             }
         }
@@ -74,7 +80,7 @@ impl RetransmissionChecker {
 
     fn excuse(&mut self, world: &World, link: (NodeId, NodeId), why: LossReason) {
         let raft = &world.scenario().server.raft;
-        let account = self.0.get_or_default(link);
+        let account = self.accounts.get_or_default(link);
         match why {
             LossReason::Network | LossReason::ByHand => {
                 account.excused += raft

@@ -14,6 +14,8 @@ pub(crate) struct DisconnectedClients {
     popped: BTreeMap<(ClientId, u32), Bytes>,
     /// The keys whose client has disconnected.
     abandoned: BTreeSet<Bytes>,
+    /// The number of requests that were searched for those keys.
+    pub(crate) compared: u64,
 }
 
 fn own_key(words: &[Bytes]) -> Option<&Bytes> {
@@ -68,12 +70,14 @@ impl DisconnectedClients {
                 && let Some(Payload::Request(request)) =
                     world.network().get(*message).map(|sent| &sent.payload)
                 && let RequestBody::Command(Command::Apply(apply)) = &request.body
-                && let Some(pop) = self.late_pop(&apply.operation)
             {
-                return Some(format!(
-                    "the server of {} sends \"{pop}\" after its client has left",
-                    request.client
-                ));
+                self.compared += 1;
+                if let Some(pop) = self.late_pop(&apply.operation) {
+                    return Some(format!(
+                        "the server of {} sends \"{pop}\" after its client has left",
+                        request.client
+                    ));
+                }
             }
         }
 

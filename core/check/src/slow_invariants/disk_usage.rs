@@ -8,23 +8,33 @@ use flotilla_types::NodeId;
 /// An upper bound for the size of a request's entry in a run without faults.
 pub(crate) const ENTRY_BYTES: u64 = 400;
 
-/// Returns whose directory is too large. It is largest when a snapshot has become durable.
-pub(crate) fn observe(
-    world: &World,
-    step: &Step,
-    entry_bytes: u64,
-    is_bounded: impl Fn(NodeId) -> bool,
-) -> Option<String> {
-    step.events
-        .iter()
-        .find_map(|event| match (event.place, &event.kind) {
-            (Place::Node(node), SimEventKind::Replica(Event::SnapshotDurable { .. }))
-                if is_bounded(node) =>
-            {
-                too_large(world, world.node(node), entry_bytes)
-            }
-            _ => None,
-        })
+#[derive(Clone, Debug, Default)]
+pub(crate) struct DiskUsage {
+    /// The number of directories that were measured.
+    pub(crate) compared: u64,
+}
+
+impl DiskUsage {
+    /// Returns whose directory is too large. It is largest when a snapshot has become durable.
+    pub(crate) fn observe(
+        &mut self,
+        world: &World,
+        step: &Step,
+        entry_bytes: u64,
+        is_bounded: impl Fn(NodeId) -> bool,
+    ) -> Option<String> {
+        step.events
+            .iter()
+            .find_map(|event| match (event.place, &event.kind) {
+                (Place::Node(node), SimEventKind::Replica(Event::SnapshotDurable { .. }))
+                    if is_bounded(node) =>
+                {
+                    self.compared += 1;
+                    too_large(world, world.node(node), entry_bytes)
+                }
+                _ => None,
+            })
+    }
 }
 
 /// Reports a server whose log files exceed their bound. The log may reach back to the start of the

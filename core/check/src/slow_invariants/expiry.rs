@@ -18,6 +18,8 @@ pub(crate) struct Expiry {
     fewest_voters: usize,
     /// The end of each leader's log after its latest step.
     proposed: SmallMap<NodeId, Index>,
+    /// The number of requests and reads whose time was compared.
+    pub(crate) compared: u64,
 }
 
 /// The error that even right clocks have. A host tells its replica of the calendar only if that has
@@ -98,7 +100,7 @@ impl Expiry {
 
     /// Checks the time by which a follower has answered a linearizable read. It may lag behind the
     /// leader's by a round trip and the clock's drift.
-    fn late_read(&self, world: &World, node: NodeId) -> Option<String> {
+    fn late_read(&mut self, world: &World, node: NodeId) -> Option<String> {
         let replica = world.node(node).replica()?;
         let epoch = replica.cache().calendar()?.epoch;
         if replica.raft().leader().is_none_or(|leader| leader == node)
@@ -108,6 +110,7 @@ impl Expiry {
             return None;
         }
 
+        self.compared += 1;
         let time = replica.log_time(world.node(node).clock().at(world.now()));
         let late = world.now().since(Instant((epoch + Duration(time.0)).0));
         if late > self.tolerance(world) + reading_error(world) {
@@ -142,6 +145,7 @@ impl Expiry {
             let is_early = time > world.now() + tolerance && !may_be_early;
             let is_late = time + tolerance < world.now() && self.behind.is_empty();
             let is_request = matches!(stamped.command, Command::Apply(_));
+            self.compared += u64::from(is_request);
             if is_request && (is_early || is_late) {
                 return Some(format!(
                     "{id} gives entry {} the time {time}",

@@ -24,6 +24,8 @@ pub(crate) struct Fallbacks {
     /// Whether a clock was changed or a server stood still. Servers then measure other times than
     /// this check, so it only demands that an alert's fallback has happened.
     is_timing_unknown: bool,
+    /// The number of overdue fallbacks and raised alerts that were compared with each other.
+    pub(crate) compared: u64,
 }
 
 /// The latest episode of one fallback on one server.
@@ -78,6 +80,7 @@ impl Fallbacks {
                 return self.on_replica_event(world, node, event);
             }
             (Place::Node(node), SimEventKind::AlertRaised { alert }) => {
+                self.compared += u64::from(is_observable(world, alert.kind()));
                 return self.premature(world, node, alert.kind());
             }
             // An offset from the very start changes no duration.
@@ -141,6 +144,7 @@ impl Fallbacks {
 
         // The server needs a moment to notice this occurrence, so only earlier ones count.
         let is_due = !self.is_timing_unknown && earlier?.until.min(now) > since + RAISED_WITHIN;
+        self.compared += u64::from(is_due);
         (is_due && !has_alert(world, node, kind)).then(|| {
             let name = kind.name();
             format!("{node} has fallen back since {since}, and lacks the alert {name}")

@@ -11,6 +11,8 @@ use flotilla_types::{NodeId, SmallSet, Term};
 pub(crate) struct Leases {
     /// Leaders that have asked a successor to take over.
     gave_up: SmallSet<(NodeId, Term)>,
+    /// How often a valid lease was compared with the voters' promises.
+    pub(crate) compared: u64,
 }
 
 impl Leases {
@@ -45,7 +47,7 @@ impl Leases {
             .find_map(|node| self.wrong_lease(world, node, clocks))
     }
 
-    fn wrong_lease(&self, world: &World, node: &Node, clocks: &ClockJumps) -> Option<String> {
+    fn wrong_lease(&mut self, world: &World, node: &Node, clocks: &ClockJumps) -> Option<String> {
         let id = node.id();
         let raft = node.replica()?.raft();
         let now = node.clock().at(world.now());
@@ -54,6 +56,7 @@ impl Leases {
             return None;
         }
 
+        self.compared += 1;
         let left = until.since(now);
         if self.gave_up.contains(&(id, raft.term())) {
             return Some(format!(

@@ -24,6 +24,8 @@ pub(crate) struct DataLossChecker {
     /// Since when each server has been ready, and has followed a leader that lacks its entries.
     misled_since: SmallMap<NodeId, Instant>,
     compared_at: Instant,
+    /// How often a follower's history was compared with its leader's.
+    pub(crate) compared: u64,
     /// Whether servers have lost data without knowing it. No other check holds then.
     pub(crate) is_majority_wrong: bool,
 }
@@ -81,6 +83,8 @@ impl DataLossChecker {
         for node in world.nodes() {
             let id = node.id();
             let replica = node.replica();
+            let leader = replica.and_then(|replica| leader_of(world, replica));
+            self.compared += u64::from(leader.is_some_and(|leader| leader.id() != id));
             let lacking = replica.and_then(|replica| self.lacking_leader(world, replica));
             let Some(lacking) = lacking.filter(|_| world.not_ready(id).is_none()) else {
                 self.misled_since.remove(&id);

@@ -20,6 +20,8 @@ pub(crate) struct DurabilityChecker {
     overwrote: SmallSet<NodeId>,
     /// A log that has grown by fewer entries is not recovered again.
     unchecked_entries: u64,
+    /// The number of disks that were recovered.
+    pub(crate) compared: u64,
 }
 
 /// What a message says about its sender.
@@ -140,6 +142,7 @@ impl DurabilityChecker {
             return None;
         }
 
+        self.compared += 1;
         let mut disk = world.node(node).device().disk().clone();
         disk.crash(&Survivors::default());
         let lacks = match recovered(&disk) {

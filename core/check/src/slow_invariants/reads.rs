@@ -11,6 +11,8 @@ use flotilla_types::{Index, Instant, SmallMap};
 pub(crate) struct Reads {
     /// What was committed when each open operation began.
     began: SmallMap<(ClientId, Instant), Index>,
+    /// The number of reads that were compared with that.
+    pub(crate) compared: u64,
 }
 
 impl Reads {
@@ -34,8 +36,10 @@ impl Reads {
                 }
                 ClientEvent::Answered(answered) => {
                     let began = self.began.remove(&(client, answered.invoked_at));
-                    if let Some(index) = read_at(&answered.result)
-                        && let Some(committed) = began.filter(|committed| *committed > index)
+                    let indexes = read_at(&answered.result).zip(began);
+                    self.compared += u64::from(indexes.is_some());
+                    if let Some((index, committed)) = indexes
+                        && committed > index
                     {
                         let operation = &answered.operation;
                         outdated = Some(format!(

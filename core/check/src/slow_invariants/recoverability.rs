@@ -14,6 +14,8 @@ pub(crate) struct RecoverabilityChecker {
     /// Snapshots that came from a leader. The log may have a gap before such a snapshot, so the
     /// older one can't replace it if it is corrupted.
     installed: SmallSet<(NodeId, Position)>,
+    /// The number of disks that were recovered.
+    pub(crate) compared: u64,
 }
 
 impl RecoverabilityChecker {
@@ -35,6 +37,7 @@ impl RecoverabilityChecker {
                     None
                 }
                 Event::SnapshotTaken { .. } if !checker.is_disk_damaged(node) => {
+                    self.compared += 1;
                     self.check(world, node)
                 }
                 _ => None,

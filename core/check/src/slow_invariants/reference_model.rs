@@ -22,6 +22,8 @@ pub(crate) struct ReferenceModel {
     is_comparable: bool,
     /// The newest reads, by their client and number.
     reads: SmallMap<(ClientId, u64), Query>,
+    /// The number of entries that the naive cache has followed, and of reads that it has computed.
+    pub(crate) compared: u64,
 }
 
 /// How many answers and reads are remembered. A server answers soon after it has applied a command.
@@ -35,6 +37,7 @@ impl ReferenceModel {
             answers: SmallMap::new(),
             is_comparable: true,
             reads: SmallMap::new(),
+            compared: 0,
         }
     }
 
@@ -106,6 +109,11 @@ impl ReferenceModel {
                     let replica = world.node(node).replica()?;
                     let now = replica.log_time(world.node(node).clock().at(step.time));
                     let is_comparable = self.is_comparable && *index == self.applied;
+                    let is_unknown = matches!(
+                        query,
+                        Query::Redis(_) | Query::Copies(_) | Query::Watch { .. }
+                    );
+                    self.compared += u64::from(is_comparable && !is_unknown);
                     let is_current = *index == replica.applied().index;
                     let is_right = (!is_comparable || self.naive.may_find(&query, now, found))
                         && (!is_current || scan_pages::is_right(replica.cache(), &query, found));
@@ -138,6 +146,7 @@ impl ReferenceModel {
         self.applied = index;
         match self.naive.apply(index.0, &stamped, removed) {
             Ok(answer) => {
+                self.compared += 1;
                 self.answers.insert(index, answer);
                 if self.answers.len() > MAX_REMEMBERED {
                     self.answers.pop_first();

@@ -28,6 +28,8 @@ pub(crate) struct RejoinChecker {
     in_flight: SmallMap<MessageId, (NodeId, Instant)>,
     /// The longest that one of them has taken, by the server at either end.
     slowest: SmallMap<NodeId, Duration>,
+    /// The number of restored votes, and of answers that arrived after a restart.
+    pub(crate) compared: u64,
 }
 
 impl RejoinChecker {
@@ -62,6 +64,7 @@ impl RejoinChecker {
                         ..
                     })),
                 ) => {
+                    self.compared += 1;
                     wrong = wrong.or(self.lacks_entries(world, *address, *last));
                 }
                 _ => {}
@@ -72,11 +75,14 @@ impl RejoinChecker {
         if let [(node, Some(run))] = arrived[..]
             && run < world.node(node).runs()
             && world.scenario().network.gather.0 == 0
-            && waiting_reads(world, node).is_some_and(|now| Some(&now) < self.waiting.get(&node))
+            && let Some(waiting) = waiting_reads(world, node)
         {
-            wrong = Some(format!(
-                "{node} takes the answer to a read of its earlier run for a new one"
-            ));
+            self.compared += 1;
+            if Some(&waiting) < self.waiting.get(&node) {
+                wrong = Some(format!(
+                    "{node} takes the answer to a read of its earlier run for a new one"
+                ));
+            }
         }
         for node in world.nodes() {
             self.waiting

@@ -23,6 +23,8 @@ const PIECE_BYTES: usize = 509;
 pub(crate) struct Snapshots {
     /// The sources of the snapshots that are being written.
     sources: SmallMap<(NodeId, Position), Source>,
+    /// The number of snapshots that were restored.
+    pub(crate) compared: u64,
 }
 
 /// A server's cache at the end of the step in which it took a snapshot.
@@ -58,10 +60,11 @@ impl Snapshots {
                     let source = self.sources.remove(&(node, *covers))?;
                     self.sources
                         .retain(|(of, other), _| *of != node || other.index > covers.index);
-                    let wrong = source.differs_from_file(world.node(node), *covers)?;
                     if checker.is_disk_damaged(node) {
                         return None;
                     }
+                    self.compared += 1;
+                    let wrong = source.differs_from_file(world.node(node), *covers)?;
                     return Some(format!("the snapshot of {node} at {covers} {wrong}"));
                 }
                 _ => {}

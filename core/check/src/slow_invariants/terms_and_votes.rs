@@ -13,6 +13,8 @@ pub(crate) struct TermsAndVotes {
     heard: SmallMap<NodeId, (Incarnation, Instant)>,
     /// Servers whose clock was set. They can't know how long ago they heard from a leader.
     clock_set: SmallSet<NodeId>,
+    /// The number of messages whose term was compared with their receiver's.
+    pub(crate) compared: u64,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -142,7 +144,9 @@ impl TermsAndVotes {
         }
 
         // At the end of a shutdown, a server ignores all messages.
-        let receiver = world.member(node).filter(|it| !it.is_shutting_down())?;
+        let receiver = world
+            .member(node)
+            .filter(|replica| !replica.has_closed_log())?;
         let receiver = receiver.raft();
         if sent.purpose == Purpose::FromLeader && receiver.term() == heard {
             self.heard.insert(node, (receiver.incarnation(), now));
@@ -152,6 +156,7 @@ impl TermsAndVotes {
             Purpose::VoteRequest | Purpose::TransferVoteRequest
         );
         let term = receiver.term();
+        self.compared += u64::from(must_adopt_term);
         if must_adopt_term && term < heard {
             return Some(format!(
                 "{node} is in term {term}, and hears of term {heard} from {from}"
@@ -195,7 +200,8 @@ impl TermsAndVotes {
 mod tests {
     use super::TermsAndVotes;
     use flotilla_sim::{Scenario, World};
-    use flotilla_types::{Instant, Term, with_header};
+    use flotilla_types::{Instant, NodeId, Term, with_header};
+    use std::collections::BTreeSet;
     use std::sync::Arc;
 
     const CUT_OFF: &str = with_header!(
@@ -232,6 +238,34 @@ mod tests {
         };
         let wrong = observe(later).expect("no server is in that term");
         assert!(wrong.contains("and hears of term"), "{wrong}");
+    }
+
+    /// The slow disk of n2 delays the end of its shutdown.
+    #[test]
+    fn a_server_must_adopt_a_newer_term_until_the_end_of_its_shutdown() {
+        let text = with_header!(
+            "name = 'shutdown'\nend = '3s'\nnodes = 3\nactions = [
+            { at = '700ms', do = 'transfer_leadership', to = 1 },
+            { at = '1s', do = 'slow_disk', node = 2, factor = 100 },
+            { at = '1s', do = 'shut_down', node = 2 }]"
+        );
+        let mut world = World::new(Arc::new(Scenario::parse(text).expect("well-formed")));
+        let mut terms = TermsAndVotes::default();
+
+        // Each time, the check is told that a message to n2 has a newer term.
+        let mut reported = BTreeSet::new();
+        while let Some(step) = world.step().filter(|step| step.time < Instant(3_000_000)) {
+            let mut misled = terms.clone();
+            (misled.in_flight.values_mut()).for_each(|sent| sent.term = Term(99));
+            let wrong = misled.observe(&world, &step);
+            assert_eq!(terms.observe(&world, &step), None);
+
+            if wrong.is_some_and(|seen| seen.starts_with("n2 is in term")) {
+                let n2 = world.member(NodeId(2)).expect("it has got a message");
+                reported.insert((n2.is_shutting_down(), n2.has_closed_log()));
+            }
+        }
+        assert_eq!(reported, [(false, false), (true, false)].into());
     }
 
     #[test]

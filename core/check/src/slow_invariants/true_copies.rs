@@ -13,6 +13,7 @@
 
 mod history;
 
+use crate::comparisons::Comparisons;
 use flotilla_raft::{CommitReason, Event as RaftEvent, Membership, Message};
 use flotilla_replica::{DiskQueue, Event, Outcome, Replica};
 use flotilla_sim::{MessageId, Payload, Place, SimEventKind, Step, World};
@@ -28,6 +29,7 @@ pub(crate) struct TrueCopies {
     servers: SmallMap<NodeId, Server>,
     /// What the sender of each message in flight had, if the message can make its receiver commit.
     in_flight: SmallMap<MessageId, (NodeId, History)>,
+    pub(crate) compared: Comparisons,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -135,6 +137,9 @@ impl TrueCopies {
         } else if let Some(first) = change.truncated_from {
             server.log.truncate_from(first);
         }
+        let has_unread_entries = server.log.last() != replica.raft().log().last().index;
+        self.compared
+            .count("Known entries", has_unread_entries.into());
         if let Err(why) = self.histories.read(world, replica, &mut server.log) {
             return Some(("Known entries", format!("{node} {why}")));
         }
@@ -155,8 +160,12 @@ impl TrueCopies {
             server.recorded = defended;
         }
 
-        let lost = defended.filter(|entry| entry.has_nonce && !server.log.has(*entry))?;
-        let index = lost.index;
+        let defended = defended.filter(|entry| entry.has_nonce)?;
+        self.compared.count("Keeps committed", 1);
+        if server.log.has(defended) {
+            return None;
+        }
+        let index = defended.index;
         let seen = format!("{node} gives up entry {index}, which its disk records as committed");
         Some(("Keeps committed", seen))
     }
@@ -215,9 +224,11 @@ impl TrueCopies {
     }
 
     /// Reports an entry that `replica` answers for, although no quorum has ever stored it.
-    fn lacks_copies(&self, replica: &Replica, index: Index) -> Option<String> {
+    fn lacks_copies(&mut self, replica: &Replica, index: Index) -> Option<String> {
         let node = replica.id();
         let entry = self.servers[&node].log.get(index)?;
+        self.compared
+            .count("Stored before OK", entry.has_nonce.into());
         let has_stored = |node: &&NodeId| self.servers[*node].has_stored(entry);
         let is_majority =
             |voters: &[NodeId]| 2 * voters.iter().filter(has_stored).count() > voters.len();
@@ -247,7 +258,7 @@ impl TrueCopies {
 
     /// Reports a commit of an entry that `leader` had for none of its `delivered` messages.
     fn commits_other(
-        &self,
+        &mut self,
         node: NodeId,
         index: Index,
         leader: NodeId,
@@ -259,6 +270,8 @@ impl TrueCopies {
             .filter(|(from, _)| *from == leader)
             .peekable();
         sent.peek()?;
+        self.compared
+            .count("Commits the sender's", entry.has_nonce.into());
 
         let mut has_nonce = entry.has_nonce;
         for (_, log) in sent {

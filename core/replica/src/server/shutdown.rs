@@ -24,6 +24,13 @@ impl Replica {
         self.shared.shutdown.is_some()
     }
 
+    /// Whether a shutdown is in its last stage, which records where the log ends. The server
+    /// ignores all messages from then on.
+    #[must_use]
+    pub fn has_closed_log(&self) -> bool {
+        self.shared.log_queue.is_end_recorded()
+    }
+
     pub(super) fn begin_shutdown(&mut self, now: Instant, out: &mut Effects) {
         // A leader without another voter cannot transfer leadership.
         let transfer = self

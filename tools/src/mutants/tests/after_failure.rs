@@ -2,17 +2,17 @@
 //! core never panics. `FLOTILLA_PLAY_ON_SEEDS` sets the number of random runs for each of them.
 
 use super::visitor::play_on;
-use super::{STORED, replay, stored_job, stored_scenario};
+use super::{alone, stored};
 use crate::pool;
 use anyhow::{Context, Result};
 use flotilla_core::check::Checker;
 use flotilla_core::sim::{Observer, Scenario, World};
-use flotilla_core::types::{Duration, HEADER, InjectedBug, Instant, Mutants, Rng};
+use flotilla_core::types::{Duration, HEADER, InjectedBug, Instant, Rng};
 use flotilla_core::view::explain;
 use std::collections::BTreeSet;
+use std::env;
 use std::panic::{self, AssertUnwindSafe};
 use std::sync::Arc;
-use std::{env, fs};
 
 /// The most steps after the failure. A wrong rule can make servers exchange messages without end.
 const MAX_STEPS: u64 = 6_000;
@@ -85,17 +85,9 @@ fn assert_covered(seen: &BTreeSet<String>) {
 
 #[test]
 fn a_run_goes_on_after_the_failure_of_every_injected_bug() -> Result<()> {
-    let stored = fs::read_to_string(STORED)?;
     let mut seen = BTreeSet::new();
     for &bug in InjectedBug::ALL {
-        let run = match stored_scenario(bug)? {
-            Some(scenario) => replay(scenario),
-            None => {
-                let job = stored_job(bug, &stored)?.context(bug.name())?;
-                job.start(Mutants::named(&[bug.name().into()])?)
-            }
-        };
-        let (outcome, failed) = pool::finish(run);
+        let (outcome, failed) = pool::finish(stored(bug)?.run.start(alone(bug)?));
         assert!(outcome.problem.is_some(), "{} is not caught", bug.name());
 
         for seed in seeds(1)? {

@@ -1,14 +1,13 @@
 //! Whatever shows the run of an injected bug reports the failure that the search has found.
 
-use super::{STORED, replay, stored_job, stored_scenario};
+use super::{Run, alone, stored};
 use crate::run::verdict;
 use anyhow::{Context, Result, bail};
 use flotilla_core::check::Checker;
 use flotilla_core::check::failure_search::{CheckedRun, Failure, Verdict};
 use flotilla_core::sim::{RunMode, Scenario, Timeline};
-use flotilla_core::types::{InjectedBug, Mutants, with_header};
+use flotilla_core::types::{InjectedBug, with_header};
 use flotilla_core::view::{CheckStanding, Judgment, Session, checks};
-use std::fs;
 
 fn failure_of(run: &mut CheckedRun) -> Result<Failure> {
     match run.finish() {
@@ -76,15 +75,13 @@ fn assert_is_reported(failure: &Failure, scenario: &Scenario) -> Result<()> {
 
 #[test]
 fn the_failure_of_every_injected_bug_is_reported_alike() -> Result<()> {
-    let stored = fs::read_to_string(STORED)?;
     for &bug in InjectedBug::ALL {
         println!("{}", bug.name());
-        let (failure, scenario) = match stored_scenario(bug)? {
-            Some(scenario) => (failure_of(&mut replay(scenario.clone()))?, scenario),
-            None => {
-                let job = stored_job(bug, &stored)?.context("no stored run")?;
-                found(job.start(Mutants::named(&[bug.name().into()])?), job.mode)?
-            }
+        let run = stored(bug)?.run;
+        let mut started = run.start(alone(bug)?);
+        let (failure, scenario) = match run {
+            Run::Scenario(scenario) => (failure_of(&mut started)?, *scenario),
+            Run::Seed(job) => found(started, job.mode)?,
         };
         assert_is_reported(&failure, &scenario)?;
     }
