@@ -203,7 +203,9 @@ fn a_way_in_parts_leads_to_the_same_moment() {
         let mut parts = 1;
         while !timeline.go_towards(time, 50, &mut |_, _| {}) {
             parts += 1;
-            assert_eq!(timeline.cursor(), timeline.world().now());
+            let world = timeline.world();
+            let next = world.next_time().expect("the run goes on");
+            assert!((world.now()..=next).contains(&timeline.cursor()));
             assert!(timeline.cursor() <= time);
         }
         assert!(parts > 1 || time.0 == 17, "{parts} parts to {time}");

@@ -84,7 +84,7 @@ fn only_the_search_and_the_naive_cache_find_a_bug_inside_a_command() {
     let text = scenario(
         "mutants = ['counter-loses-expiry']",
         "{ at = '1s', do = 'send', client = 1, lines = ['SET n 0 EX 60', 'INCR n'] },
-         { at = '2s', do = 'send', client = 2, lines = ['TTL n'] }",
+         { at = '2s', do = 'send', client = 2, lines = ['PERSIST n'] }",
     );
     let checker = checked(&text, |_| {});
     assert_eq!(checker.compared(Check::RepliesAreRight), 3);
@@ -230,7 +230,8 @@ fn it_keeps_only_the_states_that_an_open_command_may_need() {
     let checker = checked(&scenario("", writes), |_| {});
     let single = checker.replies.single.expect("a command was sent");
     assert!(single.applied().0 > 30);
-    assert_eq!(single.states(), 1);
+    // The last write was open while its entry was applied, so the state before that stays too.
+    assert_eq!(single.states(), 2);
 }
 
 #[test]
