@@ -80,7 +80,7 @@ impl Fallbacks {
                 return self.on_replica_event(world, node, event);
             }
             (Place::Node(node), SimEventKind::AlertRaised { alert }) => {
-                self.compared += u64::from(is_observable(world, alert.kind()));
+                self.compared += u64::from(is_observable(alert.kind()));
                 return self.premature(world, node, alert.kind());
             }
             // An offset from the very start changes no duration.
