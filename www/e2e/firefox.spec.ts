@@ -49,10 +49,15 @@ const pause = () =>
   page.evaluate(() => {
     if (flotilla.playing) flotilla.togglePlay();
   });
-async function press(name: string): Promise<void> {
-  const button = await page.waitForSelector(`::-p-aria([name="${name}"][role="button"])`);
-  await button?.click();
-}
+/**
+ * Clicks a button once it is enabled and stands still. Don't use Puppeteer's `::-p-aria` here: it
+ * queries Firefox's accessibility tree from another process in every frame of a wait, which on a
+ * busy machine delays the core's answers by many seconds.
+ */
+const press = (name: string): Promise<void> =>
+  page
+    .locator(`::-p-xpath(//button[@aria-label="${name}" or normalize-space()="${name}"])`)
+    .click();
 
 test('a first visit shows a running cluster, and its button opens the steps of a crash', async () => {
   await page.goto(ADDRESS);
