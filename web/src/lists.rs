@@ -1,7 +1,6 @@
 //! Lists that are the same for every run.
 
 use crate::to_js;
-use flotilla_core::sim::Operation;
 use flotilla_core::view::{self, ScenarioInfo};
 use wasm_bindgen::prelude::{JsError, JsValue, wasm_bindgen};
 
@@ -23,12 +22,6 @@ pub fn scenario_text(id: &str) -> Result<String, JsError> {
             "there is no scenario {id:?}. Choose one of {names}"
         ))
     })
-}
-
-/// What a client can be asked to do, with the fields, for forms.
-#[wasm_bindgen(unchecked_return_type = "Verb[]")]
-pub fn requests() -> Result<JsValue, JsError> {
-    to_js(&Operation::file_verbs())
 }
 
 #[wasm_bindgen(js_name = redisCommands, unchecked_return_type = "RedisCommandInfo[]")]

@@ -14,11 +14,9 @@ import {
   open,
   panel,
   playUntil,
-  requestForm,
   SMALL,
   STEPS_OFF,
   test,
-  time,
 } from './cluster';
 
 test.use(STEPS_OFF);
@@ -98,69 +96,4 @@ test('the leader stops asking a model that lies, and tries again later', async (
   );
   await panel(page).getByRole('button', { name: 'works' }).click();
   await playUntil(page, () => expect(leads).toHaveText(/^(has asked \d+ times|waits .*)$/, SLOW));
-});
-
-test('a client sends a Redis command, and shows the reply', async ({ page }) => {
-  await open(page);
-  await drop(page, 'small.toml', SMALL);
-  await goTo(page, 500_000);
-  await fasten(page, 16);
-  await page.keyboard.press('Shift+1');
-  await panel(page).getByRole('button', { name: 'Request', exact: true }).click();
-  await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('Any Redis command');
-  await panel(page).getByRole('textbox', { name: 'Command' }).fill('INCRBY visits 4711');
-  await panel(page).getByRole('button', { name: 'Send', exact: true }).click();
-  const answer = panel(page).locator('dt:text("Last answer") + dd');
-  await playUntil(page, () => expect(answer).toContainText(/: 4711/));
-});
-
-test('a batch is done whole, and every operation has its form', async ({ page }) => {
-  await open(page);
-  await drop(page, 'small.toml', SMALL);
-  await goTo(page, 500_000);
-  await fasten(page, 16);
-  await requestForm(page);
-  const box = (name: string | RegExp) => panel(page).getByRole('textbox', { name });
-  const button = (name: string) => panel(page).getByRole('button', { name, exact: true });
-  const operation = (name: string) =>
-    panel(page).getByRole('combobox', { name: 'Operation' }).selectOption(name);
-  const answer = panel(page).locator('dt:text("Last answer") + dd');
-  const answered = async (text: string) => {
-    await button('Send').click();
-    await playUntil(page, () => expect(answer).toContainText(text));
-  };
-
-  await button('More options').click();
-  await box('Key').fill('fruit');
-  await box('Value').fill('pear');
-  await button('Add to batch').click();
-  await operation('INCRBY');
-  await box('Key').fill('count');
-  await box('Add').fill('5');
-  await button('Add to batch').click();
-  await button('Send batch of 2').click();
-  await playUntil(page, () => expect(answer).toContainText('2 requests done together'));
-  await expect(panel(page).getByRole('group', { name: 'Batch' })).toHaveCount(0);
-
-  await operation('MGET');
-  await box('Keys, separated by spaces').fill('fruit count');
-  await answered('2 of 2 keys (pear, 5)');
-  await operation('List keys');
-  await box('Starts with').fill('co');
-  await answered('1 key (count)');
-  await operation('Compare and set');
-  await box('Key').fill('fruit');
-  await box('Only if version is').fill('999');
-  await answered('not written: its version is');
-  await operation('PEXPIRE');
-  await box(/Expires after/).fill('50');
-  await answered('expiry set');
-  await operation('GET');
-  await page.locator('body').press('Escape');
-
-  await goTo(page, (await time(page)) + 200_000);
-  await page.keyboard.press('Shift+1');
-  await operation('GET');
-  await box('Key').fill('fruit');
-  await answered(': nil');
 });

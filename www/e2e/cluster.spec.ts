@@ -3,6 +3,7 @@ import {
   card,
   choose,
   command,
+  commandField,
   cuts,
   drop,
   expect,
@@ -15,9 +16,9 @@ import {
   open,
   panel,
   picture,
+  play,
   playUntil,
   present,
-  requestForm,
   SMALL,
   STEPS_OFF,
   server,
@@ -26,6 +27,7 @@ import {
   stepUntil,
   test,
   time,
+  typeRequest,
 } from './cluster';
 
 test.use(STEPS_OFF);
@@ -157,49 +159,21 @@ test('after a cut, one click shows what clients get, also when other events have
   await expect(client.locator('[data-told]')).toHaveText('OK');
 });
 
-test('each client keeps its own request form, until another run opens', async ({ page }) => {
-  await open(page);
-  await drop(page, 'two-clients.toml', `${SMALL}[clients]\ncount = 2\n`);
-  const operation = panel(page).getByRole('combobox', { name: 'Operation' });
-  const asked = panel(page).getByRole('combobox', { name: 'Server to ask' });
-  const key = panel(page).getByRole('textbox', { name: 'Key' });
-  await requestForm(page);
-  await operation.selectOption('get');
-  await key.fill('fruit');
-  await asked.selectOption('n3');
-  await page.keyboard.press('Escape');
-  await page.locator('[data-client="2"]').click();
-  await expect(operation).toHaveValue('put');
-  await expect(key).toHaveValue('color');
-
-  await operation.selectOption('get');
-  await expect(asked).toHaveValue('');
-
-  await page.locator('[data-client="1"]').click();
-  await expect(key).toHaveValue('fruit');
-  await expect(asked).toHaveValue('3');
-
-  await drop(page, 'small.toml', SMALL);
-  await page.keyboard.press('Shift+1');
-  await expect(key).toHaveValue('color');
-});
-
 test('a client sets a key and reads it @main', async ({ page }) => {
   await open(page);
   await drop(page, 'small.toml', SMALL);
   await goTo(page, 500_000);
   await fasten(page, 16);
-  await requestForm(page);
-  const send = panel(page).getByRole('button', { name: 'Send', exact: true });
-  await panel(page).getByRole('textbox', { name: 'Key' }).fill('fruit');
-  await panel(page).getByRole('textbox', { name: 'Value' }).fill('red  pear');
-  await send.click();
-  await expect(page.locator('[data-paused]')).toContainText('Play to get the answer');
+  await typeRequest(page, 'SET fruit "red  pear"');
+  await page.keyboard.press('Enter');
+  await page.getByRole('button', { name: 'Play to get the answer' }).click();
+  await expect(page.locator('[data-reply]')).toHaveText(['OK']);
 
-  await playUntil(page, () => expect(panel(page)).toContainText('written'));
-  await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('get');
-  await send.click();
-  await playUntil(page, () => expect(panel(page)).toContainText('GET fruit: "red  pear"'));
+  await commandField(page).fill('get fruit');
+  await commandField(page).press('Enter');
+  await expect(page.locator('[data-reply]')).toHaveText(['OK', '"red  pear"']);
+  await expect(page.locator('[data-input]').last()).toHaveText('c1> get fruit');
+  await play(page, 'Pause').click();
   await card(page, Number(await leader(page).getAttribute('data-node')), 'Cache');
   // Unlike the matchers, `innerText` has the spaces that are drawn.
   await expect.poll(() => page.locator('[data-key="fruit"]').innerText()).toContain('red  pear');

@@ -410,10 +410,14 @@ export async function believe(page: Page): Promise<void> {
   await expect(page.locator('[data-status="bad"]')).toBeVisible();
 }
 
-/** Opens the form for requests in the card of c1. */
-export async function requestForm(page: Page): Promise<void> {
+export const commandField = (page: Page) =>
+  page.getByRole('textbox', { name: 'Command', exact: true });
+
+/** Opens the tab Request in the card of c1, and types a command without sending it. */
+export async function typeRequest(page: Page, line: string): Promise<void> {
   await page.keyboard.press('Shift+1');
   await panel(page).getByRole('button', { name: 'Request', exact: true }).click();
+  await commandField(page).fill(line);
 }
 
 /** The stories that the first card links to. */

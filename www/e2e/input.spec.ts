@@ -16,7 +16,6 @@ import {
   openLesson,
   panel,
   pauseClock,
-  requestForm,
   SMALL,
   server,
   settled,
@@ -191,8 +190,8 @@ test('a long seek holds up input only for a while, and Esc cancels it', async ({
 
 test('a form keeps the focus after Enter, and its steps are only offered', async ({ page }) => {
   await open(page);
-  await requestForm(page);
-  const field = panel(page).getByRole('textbox').first();
+  await command(page, 'c1: Workload');
+  const field = panel(page).getByRole('spinbutton').first();
   await field.press('Enter');
   await expect(button(page, 'Step by step')).toBeVisible();
   await expect(field).toBeFocused();

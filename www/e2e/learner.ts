@@ -4,7 +4,6 @@ import { readFileSync } from 'node:fs';
 import { expect } from '@playwright/test';
 import type { Action } from '../src/engine/core';
 import type { Args, Method, Update, UpdateOptions } from '../src/engine/protocol';
-import { commandLine } from '../src/state/lessons/command-line';
 import { PLAY_BUTTON } from '../src/state/lessons/conditions';
 import { Guide } from '../src/state/lessons/guide';
 import {
@@ -53,6 +52,8 @@ class LocalCore implements Core {
 
 const coreOfRebuilds = new LocalCore();
 
+export type Respell = (action: Action) => Action;
+
 export class Learner {
   readonly state: LessonState;
   readonly guide: Guide;
@@ -61,25 +62,21 @@ export class Learner {
   readonly #run = new OffscreenRun(new LocalCore());
   #rebuilding: Promise<unknown> | undefined;
 
-  /** With `types`, "Show me" types its requests at the prompt where that is possible. */
-  static async begin(lesson: Lesson, types = false): Promise<Learner> {
+  /** `respell` changes each action of "Show me" into another form that must do as well. */
+  static async begin(lesson: Lesson, respell: Respell = (action) => action): Promise<Learner> {
     initSync({ module: read('../src/wasm/flotilla_web_bg.wasm') });
-    const learner = new Learner(lesson, types);
+    const learner = new Learner(lesson, respell);
     learner.#run.open(scenarioOf(lesson, 0), openingOf(lesson, 0).at);
     await learner.#frame();
     return learner;
   }
 
-  private constructor(lesson: Lesson, types: boolean) {
+  private constructor(lesson: Lesson, respell: Respell) {
     const run = this.#run;
     this.state = new LessonState(lesson);
     this.guide = new Guide(this.state, {
       ...run.controls,
-      act: (action) => {
-        const line = types && commandLine(action);
-        const client = 'client' in action && action.client;
-        run.controls.act(line && client ? { do: 'send', client, lines: [line] } : action);
-      },
+      act: (action) => run.controls.act(respell(action)),
       toml: () => run.toml,
       returnTo: ({ toml, time, step }) => run.open(toml, time, step),
       rebuild: () => {

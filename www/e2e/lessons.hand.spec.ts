@@ -1,6 +1,6 @@
 /** Whole lessons, each step done by the learner: with keys only, or with the mouse. */
 import type { Locator, Page } from '@playwright/test';
-import { expect, leader, open, settled, test } from './cluster';
+import { commandField, expect, leader, open, settled, test } from './cluster';
 
 const lesson = (page: Page) => page.getByRole('region', { name: 'Lesson' });
 const playButton = (page: Page) => page.getByRole('button', { name: 'Play', exact: true });
@@ -60,32 +60,13 @@ test.describe('with keys only', () => {
     await expect(playButton(page)).toBeVisible();
   }
 
-  /** Types a line at a client's prompt, which plays by itself. */
-  async function type(page: Page, client: number, line: string): Promise<void> {
+  /** Types a command in a client's card, closes the card and plays. */
+  async function send(page: Page, client: number, line: string): Promise<void> {
     await press(page, `Shift+${client}`);
-    await expect(page.getByRole('textbox', { name: 'Command' })).toBeFocused();
+    await expect(commandField(page)).toBeFocused();
     await page.keyboard.type(line);
     await press(page, 'Enter', 'Escape');
-  }
-
-  /** Sends a request from a client's card, closes the card and plays. */
-  async function send(
-    page: Page,
-    client: number,
-    wanted: string,
-    ...fields: string[]
-  ): Promise<void> {
-    await press(page, `Shift+${client}`);
-    const operation = page.getByRole('combobox', { name: 'Operation' });
-    await expect(operation).toBeFocused();
-    const chosen = operation.locator('option:checked');
-    if ((await chosen.textContent()) !== wanted) await page.keyboard.type(wanted);
-    await expect(chosen).toHaveText(wanted);
-    for (const field of fields) {
-      await press(page, 'Tab', 'ControlOrMeta+a');
-      await page.keyboard.type(field);
-    }
-    await press(page, 'Enter', 'Escape');
+    await settled(page);
     await play(page);
   }
 
@@ -102,7 +83,7 @@ test.describe('with keys only', () => {
     await met(page, 1);
     await press(page, second, 'c');
     await met(page, 2);
-    await type(page, 2, 'GET color');
+    await send(page, 2, 'GET color');
     await complete(page);
   });
 
@@ -135,11 +116,11 @@ test.describe('with keys only', () => {
     const [one = 0, two = 0, three = 0] = [1, 2, 3, 4, 5].filter((node) => node !== first);
     await press(page, one, 'c', two, 'i');
     await met(page, 0);
-    await send(page, 1, 'SET', 'lamp', 'on');
+    await send(page, 1, 'SET lamp on');
     await at(page, 2);
     await press(page, three, 'i');
     await met(page, 0);
-    await send(page, 1, 'SET', 'lamp', 'off');
+    await send(page, 1, 'set lamp off');
     await at(page, 3);
     await play(page);
     await met(page, 0);
@@ -151,7 +132,7 @@ test.describe('with keys only', () => {
     const other = [1, 2, 3, 4, 5].find((node) => node !== now) ?? 0;
     await press(page, now, 'c', other, 'c');
     await met(page, 0);
-    await send(page, 1, 'SET', 'lamp', 'on again');
+    await send(page, 1, 'SET lamp "on again"');
     await complete(page);
   });
 });
@@ -169,20 +150,10 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
     for (const node of side) await page.locator(`[data-node="${node}"]`).click();
     await page.getByRole('button', { name: 'Partition', exact: true }).click();
   };
-  const ask = async (
-    client: number,
-    operation: string,
-    name: string,
-    value: string,
-  ): Promise<void> => {
+  const ask = async (client: number, line: string, server?: string): Promise<void> => {
     await page.locator(`[data-client="${client}"]`).click();
-    await page.getByRole('combobox', { name: 'Operation' }).selectOption(operation);
-    await page.getByRole('textbox', { name: 'Key' }).fill('color');
-    if (operation === 'SET') await page.getByRole('textbox', { name }).fill(value);
-    else {
-      // The form shows the options that the lesson asks for.
-      await page.getByRole('combobox', { name }).selectOption(value);
-    }
+    await commandField(page).fill(line);
+    if (server) await page.getByRole('combobox', { name: 'Server to ask' }).selectOption(server);
     await page.getByRole('button', { name: 'Send', exact: true }).click();
     await play();
   };
@@ -191,7 +162,7 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
   await page.getByRole('button', { name: /^Flotilla/ }).click();
   await page.locator('[data-subject-id="partitions"]').click();
   await at(page, 1);
-  await ask(1, 'SET', 'Value', 'red');
+  await ask(1, 'SET color red');
   await at(page, 2);
   const old = await leads(page);
   const [beside = 0, ...majority] = [1, 2, 3, 4, 5].filter((node) => node !== old);
@@ -199,9 +170,9 @@ test('a leader on the smaller side, with the mouse', async ({ page }) => {
   await at(page, 3);
   await play();
   await met(page, 0);
-  await ask(3, 'SET', 'Value', 'blue');
+  await ask(3, 'SET color blue');
   await at(page, 4);
-  await ask(1, 'GET', 'Server to ask', `n${old}`);
+  await ask(1, 'GET color', `n${old}`);
   await playUntil(page, lesson(page).getByRole('button', { name: 'Next', exact: true }));
   await expect(page.locator(`[data-node="${old}"]`)).toHaveAttribute('data-state', 'leader');
   await at(page, 5);

@@ -195,7 +195,7 @@ test('Show me names the answer to a question, and does not call it right', async
 const goalNow = (page: Page) => page.locator('[data-goal="now"]');
 const isPaused = (page: Page) => expect(play(page, 'Play')).toBeVisible();
 
-/** Sends the request that the lesson has put into the form of a client, and plays. */
+/** Sends the request that the lesson has put into a client's command line, and plays. */
 async function sendAndPlay(page: Page, client: number): Promise<void> {
   await page.locator(`[data-client="${client}"]`).click();
   await page.locator('[data-send]').click();
@@ -280,7 +280,7 @@ test('following the hint of the lesson on leases reads an old value', async ({ p
     await play(page, 'Play').click();
   };
 
-  await actAndPlay({ do: 'put', client: 1, key: 'harbor', value: 'open' });
+  await actAndPlay({ do: 'redis', client: 1, command: 'SET harbor open' });
   await expect(goalNow(page)).toContainText('make the clocks wrong');
   await actAndPlay(
     { do: 'drift_clock', node: 1, ppm: -400_000 },
@@ -289,7 +289,7 @@ test('following the hint of the lesson on leases reads an old value', async ({ p
     { do: 'isolate', node: 1 },
   );
   await expect(goalNow(page)).toContainText('Two servers lead');
-  await actAndPlay({ do: 'put', client: 2, key: 'harbor', value: 'closed' });
+  await actAndPlay({ do: 'redis', client: 2, command: 'SET harbor closed' });
   await expect(goalNow(page)).toContainText('n1 still leads');
   await sendAndPlay(page, 1);
   await expect(metGoals(page)).toHaveCount(1);

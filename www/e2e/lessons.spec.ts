@@ -4,6 +4,7 @@ import {
   accessible,
   atStep,
   command,
+  commandField,
   expect,
   FIRST_VISIT,
   fits,
@@ -151,6 +152,7 @@ test('a story counts as done at its end, and Your turn leads to the next one', a
   await command(page, 'Isolate n3');
   await page.locator('[data-client="1"]').click();
   await page.locator('[data-send]').click();
+  await page.locator('[data-paused]').click();
   await lesson(page).locator('[data-next-subject]').click();
   await expect(page).toHaveURL(/lesson=commit$/);
 });
@@ -313,8 +315,7 @@ test("an open card follows the lesson's goal, and leads to no lost one", async (
   await page.locator('[data-client="1"]').click();
   await page.locator('[data-send].solid').click();
   await page.locator('[data-paused].solid').click();
-  const operation = page.getByRole('combobox', { name: 'Operation' });
-  await expect(operation.locator('option:checked')).toHaveText('GET');
+  await expect(commandField(page)).toHaveValue('GET harbor');
 
   await openLesson(page, 'exactly-once');
   await showUntil(page, 2);

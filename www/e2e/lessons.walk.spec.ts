@@ -8,7 +8,7 @@ import type { Action, ServiceMode } from '../src/engine/core';
 import { LESSONS, lessonEntry, TURNS } from '../src/state/lessons/catalogue';
 import { leader, playUntil } from '../src/state/lessons/conditions';
 import { isQuestion, type Lesson, type RunState } from '../src/state/lessons/lesson';
-import { Learner } from './learner';
+import { Learner, type Respell } from './learner';
 
 /** A learner who does nothing is given this long, in microseconds of simulated time. */
 const IDLE = 2_000_000;
@@ -26,8 +26,8 @@ async function load(id: string): Promise<Lesson> {
 type Habit = (learner: Learner) => Promise<void>;
 
 /** Plays a lesson to its end. Without a habit, no goal may need a rebuild. */
-async function walkThrough(lesson: Lesson, habit?: Habit, types = false): Promise<void> {
-  const learner = await Learner.begin(lesson, types);
+async function walkThrough(lesson: Lesson, habit?: Habit, respell?: Respell): Promise<void> {
+  const learner = await Learner.begin(lesson, respell);
   const { state } = learner;
   for (const [at, step] of lesson.steps.entries()) {
     await learner.openStep(at);
@@ -46,6 +46,11 @@ async function walkThrough(lesson: Lesson, habit?: Habit, types = false): Promis
   }
   expect(state.progress.over).toBe(true);
 }
+
+const request = (client: number, command: string): Action => ({ do: 'redis', client, command });
+
+const inLowerCase: Respell = (action) =>
+  action.do === 'redis' ? { ...action, command: action.command.toLowerCase() } : action;
 
 /** What learners do instead of what a goal says. */
 const HABITS: Record<string, Habit> = {
@@ -96,9 +101,9 @@ function strayActions(run: RunState, pick: ReturnType<typeof picker>): Action[] 
     { do: 'heal' },
     { do: 'drift_clock', node, ppm: 300_000 },
     { do: 'change_membership', voters: others },
-    { do: 'put', client, key, value: 'stray' },
-    { do: 'get', client, key },
-    { do: 'increment', client, key },
+    request(client, `SET ${key} stray`),
+    request(client, `GET ${key}`),
+    request(client, `INCR ${key}`),
     ...run.messages.slice(0, 1).map(({ id }): Action => ({ do: 'drop', message: id })),
   ];
 }
@@ -107,7 +112,8 @@ function strayActions(run: RunState, pick: ReturnType<typeof picker>): Action[] 
 function varied(action: Action, run: RunState): Action {
   if (action.do === 'model_service') return { ...action, mode: 'slow' };
   if (action.do === 'change_membership') return { ...action, voters: action.voters.slice(1) };
-  if ('key' in action) return { ...action, key: 'other' };
+  if (action.do === 'redis')
+    return { ...action, command: action.command.replace(/ \S+/, ' other') };
   if ('node' in action && action.node)
     return { ...action, node: (action.node % run.nodes.length) + 1 };
   return action;
@@ -121,8 +127,7 @@ function reverted(action: Action, run: RunState): Action {
   if (action.do === 'model_service') return { ...action, mode: run.service?.mode ?? 'works' };
   if (action.do === 'change_membership')
     return { ...action, voters: leader(run)?.membership.voters ?? [] };
-  if ('key' in action && 'client' in action)
-    return { do: 'delete', client: action.client, key: action.key };
+  if (action.do === 'redis') return request(action.client, `DEL ${action.command.split(' ')[1]}`);
   return { do: 'heal' };
 }
 
@@ -166,7 +171,7 @@ for (const { id } of [...LESSONS, ...TURNS]) {
   test(`the lesson ${id} can be completed`, async () => {
     const lesson = await load(id);
     await walkThrough(lesson);
-    if (!lesson.needsRequests) await walkThrough(lesson, undefined, true);
+    await walkThrough(lesson, undefined, inLowerCase);
   });
 
   for (const [who, habit] of Object.entries(HABITS))
@@ -238,15 +243,8 @@ async function learnerAt(id: string, goalKey: string): Promise<Learner> {
   return learner;
 }
 
-const set = (client: number, key: string, value: string): Action => ({
-  do: 'put',
-  client,
-  key,
-  value,
-});
-const typed = (client: number, line: string): Action => ({ do: 'send', client, lines: [line] });
 const model = (mode: ServiceMode): Action => ({ do: 'model_service', mode });
-const visit: Action = { do: 'increment', client: 1, key: 'visits' };
+const visit: Action = request(1, 'INCR visits');
 
 /** A goal, what the learner does in one pause, and what the lesson says after the last action. */
 const DETOURS: readonly [id: string, goalKey: string, actions: Action[], says: RegExp][] = [
@@ -261,9 +259,8 @@ const DETOURS: readonly [id: string, goalKey: string, actions: Action[], says: R
     ],
     /once too often/,
   ],
-  ['commit', '0.1', [set(1, 'lamp', 'lit'), set(1, 'lamp', 'lit')], /once too often/],
+  ['commit', '0.1', [request(1, 'SET lamp lit'), request(1, 'SET lamp lit')], /once too often/],
   ['commit', '1.0', [{ do: 'crash', node: 2 }], /doesn't ask for that: n2 crashes/],
-  ['commit', '1.1', [typed(1, 'SET lamp out')], /tab Request/],
   ['election', '0.0', [{ do: 'crash', node: 1 }], /doesn't ask for that: n1 crashes/],
   ['exactly-once', '4.0', [visit, { do: 'crash', node: 1 }], /too early: n1 crashes/],
   [
@@ -272,11 +269,17 @@ const DETOURS: readonly [id: string, goalKey: string, actions: Action[], says: R
     [{ do: 'change_membership', voters: [1, 2, 3], learners: [4] }],
     /doesn't ask for that/,
   ],
-  ['partitions', '0.0', [set(1, 'color', 'red'), set(1, 'color', 'green')], /SET color green/],
-  ['partitions', '0.0', [set(2, 'color', 'red')], /not c1/],
-  ['partitions', '1.0', [typed(1, 'GET color'), typed(1, 'DEL color')], /DEL color/],
+  [
+    'partitions',
+    '0.0',
+    [request(1, 'SET color red'), request(1, 'SET color green')],
+    /color green/,
+  ],
+  ['partitions', '0.0', [request(1, 'SET color red EX 1')], /SET color red EX 1/],
+  ['partitions', '0.0', [request(2, 'SET color red')], /not c1/],
+  ['partitions', '1.0', [request(1, 'GET color'), request(1, 'DEL color')], /DEL color/],
   ['story-crash', '1.0', [{ do: 'isolate', node: 2 }], /doesn't ask for that: n2 is isolated/],
-  ['story-write', '0.1', [typed(1, 'set fruit "pear"'), { do: 'heal' }], /network is healed/],
+  ['story-write', '0.1', [request(1, 'set fruit "pear"'), { do: 'heal' }], /network is healed/],
 ];
 for (const [id, goalKey, actions, says] of DETOURS) {
   test(`goal ${goalKey} of ${id} says ${says} at once, until Try again`, async () => {
@@ -309,7 +312,7 @@ const MISSES: readonly [id: string, goalKey: string, actions: Action[], says: Re
     ],
     /no part of the snapshot/,
   ],
-  ['story-conflict', '0.0', [{ do: 'put', client: 1, key: 'k', value: 'v' }], /none of its/],
+  ['story-conflict', '0.0', [request(1, 'SET k v')], /none of its/],
 ];
 for (const [id, goalKey, actions, says] of MISSES) {
   test(`goal ${goalKey} of ${id} says that it is missed, until Try again`, async () => {
@@ -323,6 +326,13 @@ for (const [id, goalKey, actions, says] of MISSES) {
     expect(learner.guide.advice.missed).toBeUndefined();
   });
 }
+
+test('a place that an earlier release has saved meets its goal with a typed action', async () => {
+  const learner = await learnerAt('partitions', '0.0');
+  await learner.command('act', { do: 'put', client: 1, key: 'color', value: 'red' });
+  await learner.play(1_000_000);
+  expect(learner.state.goalKey).toBe('0.1');
+});
 
 test('Show me and Try again rebuild a run in which the goal was lost when it was set', async () => {
   for (const way of ['showMe', 'tryAgain'] as const) {
@@ -345,7 +355,7 @@ test('Show me and Try again rebuild a run in which the goal was lost when it was
 test("a goal is not met by another client's read, nor by seeing an earlier one again", async () => {
   const partitions = await learnerAt('partitions', '4.1');
   const { id: node } = leader(partitions.now) ?? { id: 0 };
-  await partitions.command('act', { do: 'get', client: 2, key: 'color', node });
+  await partitions.command('act', { do: 'redis', client: 2, command: 'GET color', node });
   await partitions.play(1_000_000);
   expect(partitions.state.goalKey).not.toBe('4.1');
   expect(partitions.now.clients.map(({ hits }) => hits)).toEqual([1, 1, 0]);

@@ -3,6 +3,7 @@ import {
   accessible,
   card,
   choose,
+  commandField,
   drop,
   expect,
   fasten,
@@ -11,11 +12,11 @@ import {
   open,
   panel,
   playUntil,
-  requestForm,
   SMALL,
   STEPS_OFF,
   server,
   test,
+  typeRequest,
 } from './cluster';
 
 test.use(STEPS_OFF);
@@ -67,12 +68,13 @@ test('a leader with a lease answers reads alone', async ({ page }) => {
   await card(page, first);
   await expect(panel(page).locator('dl div', { hasText: 'Lease' })).toHaveText(/^\d+ ms\s*Lease$/);
   await expect(page.locator('[data-lease]')).toBeVisible();
-  await requestForm(page);
-  await panel(page).getByRole('combobox', { name: 'Operation' }).selectOption('get');
-  await panel(page).getByRole('button', { name: 'More options' }).click();
+  await typeRequest(page, 'GET color');
   await panel(page).getByRole('combobox', { name: 'Kind of read' }).selectOption('by lease');
   await panel(page).getByRole('button', { name: 'Send', exact: true }).click();
+  await commandField(page).blur();
   await playUntil(page, async () => {
-    await expect(panel(page)).toContainText('by lease: nil');
+    await expect(panel(page).locator('[data-reply]')).toHaveText('(nil)');
   });
+  await panel(page).getByRole('button', { name: 'Why?' }).click();
+  await expect(panel(page)).toContainText('by lease');
 });

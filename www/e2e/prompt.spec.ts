@@ -4,12 +4,14 @@ import { commandsIn } from '../src/state/prompt/lines';
 import { replyText } from '../src/state/prompt/reply';
 import {
   accessible,
+  accessibleInBothThemes,
   atLevel,
   card,
   command,
   drop,
   expect,
   FIRST_VISIT,
+  commandField as field,
   fits,
   goTo,
   isolatedTest,
@@ -18,11 +20,13 @@ import {
   panel,
   play,
   present,
+  reload,
   SMALL,
   STEPS_OFF,
   settled,
   test,
   title,
+  typeRequest,
 } from './cluster';
 
 declare const flotilla: {
@@ -31,7 +35,6 @@ declare const flotilla: {
   act: (action: object) => Promise<boolean>;
 };
 
-const field = (page: Page) => page.getByRole('textbox', { name: 'Command' });
 const replies = (page: Page) => page.locator('[data-reply]');
 const inputs = (page: Page) => page.locator('[data-input]');
 const waiting = (page: Page) => page.locator('[data-waiting]');
@@ -223,6 +226,81 @@ test.describe('without steps', () => {
     await expect(inputs(page)).toHaveCount(0);
     await goTo(page, 2_000_000);
     await expect(inputs(page)).toHaveText(['c1> BLPOP jobs 0']);
+  });
+});
+
+test.describe('a request', () => {
+  test.use(STEPS_OFF);
+  const choice = (page: Page, name: string) => panel(page).getByRole('combobox', { name });
+  const actions = async (page: Page) =>
+    (await page.evaluate(() => flotilla.toml())).match(/do = "redis".*(?= })/g) ?? [];
+
+  test('has a server and a kind of read only where they have an effect', async ({ page }) => {
+    await openSmall(page, SMALL);
+    await typeRequest(page, 'GET a');
+    await choice(page, 'Server to ask').selectOption('n3');
+    await choice(page, 'Kind of read').selectOption('maybe stale');
+    await accessibleInBothThemes(page, 'a read', '[data-panel]');
+    await field(page).press('Enter');
+
+    await field(page).fill('SET a 1');
+    await expect(panel(page).getByRole('combobox')).toHaveCount(0);
+    await field(page).press('Enter');
+    await field(page).fill('strlen a');
+    await expect(choice(page, 'Server to ask')).toHaveValue('3');
+    await choice(page, 'Kind of read').selectOption('through the log');
+    await expect(choice(page, 'Server to ask')).toBeDisabled();
+    await field(page).press('Enter');
+
+    await button(page, 'Play to get the answer').click();
+    await expect(replies(page)).toHaveText(['(nil)', 'OK', '(integer) 1']);
+    expect(await actions(page)).toEqual([
+      'do = "redis", client = 1, command = "GET a", node = 3, path = "stale"',
+      'do = "redis", client = 1, command = "SET a 1"',
+      'do = "redis", client = 1, command = "strlen a", path = "log"',
+    ]);
+  });
+
+  test('with a mistake is not sent, and stays in the field', async ({ page }) => {
+    await openSmall(page, SMALL);
+    await typeRequest(page, '');
+    for (const [line, says] of [
+      ['SET a', "wrong number of arguments for 'set'"],
+      ['SAT a 1', "unknown command 'SAT'"],
+      ['SET a "1', 'Invalid argument(s)'],
+      ['MULTI', 'MULTI works only on a connection'],
+      ['BLPOP jobs 0', 'BLPOP works only on a connection'],
+      ['EVAL "return 1" 0', 'Scripts need the real server'],
+    ] as const) {
+      await enter(page, line);
+      await expect(panel(page).locator('.line').last()).toContainText(says);
+      await expect(field(page)).toHaveValue(line);
+    }
+    expect(await actions(page)).toEqual([]);
+  });
+
+  test('that is not sent yet survives a reload, with its choices', async ({ page }) => {
+    await openSmall(page, SMALL);
+    await typeRequest(page, 'GET fruit');
+    await choice(page, 'Server to ask').selectOption('n3');
+    await choice(page, 'Kind of read').selectOption('by lease');
+    await reload(page);
+
+    await client(page, 1).click();
+    await expect(field(page)).toHaveValue('GET fruit');
+    await expect(choice(page, 'Server to ask')).toHaveValue('3');
+    await expect(choice(page, 'Kind of read')).toHaveValue('lease');
+  });
+
+  test('is possible in an exercise that allows its verb', async ({ page }) => {
+    await open(page);
+    const exercise = '[expect]\nleader = true\n[exercise]\ntask = "Write."\nallow = ["put"]\n';
+    await drop(page, 'exercise.toml', SMALL + exercise);
+    await client(page, 1).click();
+    await enter(page, 'DEL a');
+    await expect(page.locator('[data-note]')).toContainText('You may only: send SET.');
+    await enter(page, 'SET a 1');
+    await expect.poll(() => actions(page)).toHaveLength(1);
   });
 });
 

@@ -116,7 +116,8 @@ async function typeCommands(page: Page, draw: () => number): Promise<void> {
 
   const [first = '', second = ''] = [0, 1].map(() => LINES[draw() % LINES.length]);
   await page.keyboard.type(`${first}\n${second}`);
-  await expect(field).toHaveValue(second);
+  // A command that is refused stays in the field.
+  await expect(field).toHaveValue(new RegExp(`^(${first})?${second}$`));
   await page.keyboard.press('Enter');
   await settled(page);
   await expect(field).toBeFocused();

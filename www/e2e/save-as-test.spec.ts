@@ -8,11 +8,11 @@ import {
   expect,
   leader,
   open,
-  requestForm,
   STEPS_OFF,
   stepUntil,
   test,
   title,
+  typeRequest,
 } from './cluster';
 
 test.use(STEPS_OFF);
@@ -41,10 +41,9 @@ test('a run is saved as a test with its actions, and with what is true at its en
   await expect(leader(page)).toHaveCount(0);
 
   await stepUntil(page, '[data-state="leader"]');
-  await requestForm(page);
-  await page.getByLabel('Key', { exact: true }).fill('colour');
-  await page.getByLabel('Value', { exact: true }).fill('blue');
-  await page.getByRole('button', { name: 'Send' }).click();
+  await typeRequest(page, 'SET colour blue');
+  await page.keyboard.press('Enter');
+  await page.keyboard.press('Escape');
   await card(page, Number(first));
   for (let steps = 0; steps < 30; steps += 1) await page.keyboard.press('ArrowRight');
   await page.keyboard.press('c');
@@ -64,7 +63,7 @@ test('a run is saved as a test with its actions, and with what is true at its en
   expect(download.suggestedFilename()).toBe('saved-from-the-page.toml');
   const text = await readFile(await download.path(), 'utf8');
   expect(text).toContain(`${HEADER}\nname = "Saved from the page"`);
-  expect(text.match(/(?<=do = ")\w+/g)).toEqual(['crash', 'put', 'restart']);
+  expect(text.match(/(?<=do = ")\w+/g)).toEqual(['crash', 'redis', 'restart']);
   const expected = text.split('[expect]')[1];
   for (const line of ['leader = true', 'answered = true', 'equal = true', 'colour = "blue"'])
     expect(expected).toContain(line);

@@ -3,6 +3,7 @@ import type { Locator, Page } from '@playwright/test';
 import {
   choose,
   command,
+  commandField,
   drop,
   expect,
   FIRST_VISIT,
@@ -71,14 +72,14 @@ test('a key is read from a certain server', async ({ page }) => {
 
   await page.locator('[data-client="1"]').click();
   await page.getByRole('button', { name: 'Request', exact: true }).click();
+  await commandField(page).fill('GET color');
   // A native select counts no clicks in a test.
-  await page.getByRole('combobox', { name: 'Operation' }).selectOption('GET');
-  await page.getByRole('textbox', { name: 'Key' }).fill('color');
   await page.getByRole('combobox', { name: 'Server to ask' }).selectOption('n3');
   await page.getByRole('button', { name: 'Send', exact: true }).click();
+  await expect(page.locator('[data-client="1"]')).toHaveAccessibleName(/GET color from n3/);
   await page.getByRole('button', { name: 'Play to get the answer' }).click();
 
-  await expect(page.getByText('GET color from n3: nil')).toBeVisible({ timeout: 20_000 });
+  await expect(page.locator('[data-reply]')).toHaveText('(nil)');
   expect(await counted('Read from n3')).toEqual({ clicks: 4, keys: 0 });
 });
 
@@ -161,8 +162,7 @@ test('on a phone, the speed, the legend and why a read gets no answer can be fou
   await command(page, 'Isolate n3');
   await page.locator('[data-client="2"]').click();
   await page.getByRole('button', { name: 'Request', exact: true }).click();
-  await page.getByRole('combobox', { name: 'Operation' }).selectOption('GET');
-  await page.getByRole('textbox', { name: 'Key' }).fill('fruit');
+  await commandField(page).fill('GET fruit');
   await page.getByRole('combobox', { name: 'Server to ask' }).selectOption('n3');
   await page.getByRole('button', { name: 'Play', exact: true }).click();
   await page.getByRole('button', { name: 'Send', exact: true }).click();

@@ -6,6 +6,7 @@
  * Those that need a connection use `send`, which stays with one server for as long as that runs.
  */
 import { errorText } from '../src/engine/error-text.js';
+import { needsConnection } from '../src/state/prompt/help.js';
 import {
   type ConnectionsView,
   commandWords,
@@ -44,7 +45,7 @@ export class Sender {
   /** The names of the commands that only a connection can carry. */
   readonly #connectionCommands = new Set(
     redisCommands()
-      .filter(({ blocks, runs }) => blocks || runs === 'connection')
+      .filter(needsConnection)
       .map(({ name }) => name),
   );
   #connection: ConnectionState = 'none';

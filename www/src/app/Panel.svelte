@@ -42,12 +42,13 @@ function isTyping(): boolean {
 
 /** Keeps what is typed for the command line while the panels are still loading. */
 function typeAhead(event: KeyboardEvent): void {
-  const { hasFocus, openedFor, text } = commandLine;
+  const { hasFocus, openedFor, isLeftOver } = commandLine;
+  const text = isLeftOver ? '' : commandLine.text;
   if (!hasFocus || !openedFor || event.target !== frame || event.ctrlKey || event.metaKey) return;
   if (event.key === 'Enter') {
     page.inputs.run(() => prompt.send(openedFor, text));
     commandLine.text = '';
-  } else if (event.key.length === 1) commandLine.text += event.key;
+  } else if (event.key.length === 1) commandLine.text = text + event.key;
   else return;
   event.preventDefault();
 }

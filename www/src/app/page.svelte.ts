@@ -3,7 +3,6 @@
  * call `getPage`.
  */
 import { tick, untrack } from 'svelte';
-import type { FormValues } from '../drawing/operations';
 import type { NodeView } from '../engine/core';
 import { FaultTool } from '../state/commands/fault-tool.svelte';
 import type { MenuEntry, OpenMenu } from '../state/commands/menus';
@@ -163,14 +162,11 @@ export class Page {
   );
   readonly source = new RuleSource(this.session, this.panel, this.focus);
   readonly diagram = new SequenceDiagram(this.session);
-  readonly prompt = new Prompt(this.session, this.walkthroughs, this.story);
   readonly presenting = new Presenting(this.panel);
-  readonly commandLine = new CommandLine(this.session, this.panel, this.presenting);
+  readonly commandLine = new CommandLine(this.session, this.panel, this.presenting, this.lessons);
+  readonly prompt = new Prompt(this.session, this.walkthroughs, this.story, this.commandLine);
   readonly theme = new ThemeChoice();
   readonly offline = new Offline();
-
-  /** The contents of each client's request form, so that it opens as it was left. */
-  readonly requestForms = new Map<string, { name: string; values: FormValues }>();
 
   menu: OpenMenu | undefined = $state.raw();
   /** What the view says instead of the current event. */

@@ -19,7 +19,6 @@ import init, {
   quoteRule,
   realServerCommands,
   redisCommands,
-  requests,
   ruleError,
   ruleInfos,
   scenarios,
@@ -50,7 +49,6 @@ export type MessageKind = KnownKind | 'other';
 /** Functions that need no run. */
 export const LIBRARY = {
   scenarios,
-  requests,
   redisCommands,
   realServerCommands,
   checks,

@@ -116,7 +116,7 @@ export class Panel {
   /** The setting or the injected bug that was chosen in Find anything, until its panel shows it. */
   wanted: string | undefined = $state();
   /** What a client's card shows, once the reader has chosen. */
-  clientTab: 'request' | 'command' | 'workload' | undefined = $state();
+  clientTab: 'connection' | 'request' | 'workload' | undefined = $state();
   /**
    * The open panels that can be shown. Those that need a simulation are hidden while a trace or an
    * observed recording is open.

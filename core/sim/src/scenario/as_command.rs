@@ -4,6 +4,7 @@
 //! The cache's own `Display` describes operations in words. It can't change, because stored
 //! fingerprints contain its output.
 
+use super::action::Action;
 use bytes::Bytes;
 use core::fmt::{Display, Formatter, Result};
 use flotilla_cache::{Condition, Expiry, Operation, Query, RedisCommand, TimeToLive, text};
@@ -49,6 +50,27 @@ pub(crate) fn redis_words(operation: &Operation) -> Option<Vec<Bytes>> {
         Operation::Read(Query::Count) => command("DBSIZE", []),
         _ => return None,
     })
+}
+
+/// Returns the verbs of a scenario for which a client sends the command of this `redis` action. It
+/// is the reverse of [`redis_words`], by the command's name.
+pub(super) fn verbs_of_command(action: &Action) -> &'static [&'static str] {
+    let Action::Ask { operation, .. } = action else {
+        return &[];
+    };
+    match operation.redis_command().map(|row| row.name) {
+        Some("set") => &["put", "put_when"],
+        Some("del") => &["delete"],
+        Some("append") => &["append"],
+        Some("incr" | "incrby") => &["increment"],
+        Some("persist" | "expire" | "pexpire") => &["touch"],
+        Some("expireat" | "pexpireat") => &["expire_at"],
+        Some("get") => &["get"],
+        Some("mget") => &["get_many"],
+        Some("pexpiretime") => &["get_expiry"],
+        Some("dbsize") => &["count"],
+        _ => &[],
+    }
 }
 
 fn command<'a>(name: &'static str, arguments: impl IntoIterator<Item = &'a Bytes>) -> Vec<Bytes> {

@@ -5,6 +5,7 @@
 
 use super::TimeSpan;
 use super::action::{Action, TimedAction};
+use super::as_command::verbs_of_command;
 use super::legacy;
 use super::model::{Expect, Scenario, bounds};
 use super::parse::ScenarioError;
@@ -286,7 +287,9 @@ impl Task {
     /// Tells whether a student may add the action.
     fn allows(&self, action: &Action) -> bool {
         let has = |verb: &str| self.allow.iter().any(|allowed| allowed == verb);
-        has(action.verb()) || legacy::is_allowed_by_former_name(action, has)
+        has(action.verb())
+            || verbs_of_command(action).iter().any(|verb| has(verb))
+            || legacy::is_allowed_by_former_name(action, has)
     }
 
     /// # Errors

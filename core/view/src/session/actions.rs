@@ -105,10 +105,10 @@ impl Session {
 /// Returns the words of the one Redis command that an action sends, or else none.
 fn words_of(action: &Action) -> Vec<Bytes> {
     match action {
-        Action::Ask {
-            operation: Operation::Redis { command, .. },
-            ..
-        } => command.words().to_vec(),
+        Action::Ask { operation, .. } => match operation.clone().sent() {
+            Operation::Redis { command, .. } => command.words().to_vec(),
+            _ => Vec::new(),
+        },
         Action::Send { lines, .. } if lines.len() == 1 => {
             split_line(lines[0].as_bytes()).unwrap_or_default()
         }

@@ -344,6 +344,7 @@ fn command_info(row: &flotilla_redis::Command) -> RedisCommandInfo {
         syntax: row.syntax,
         summary: row.summary,
         blocks: row.flags.contains(&Flag::Blocking),
+        reads: matches!(row.run, Run::Read(_) | Run::Alone(_)),
         runs: match row.run {
             Run::Script(_) => "script",
             Run::Server(_) | Run::Sentinel => "connection",

@@ -127,11 +127,7 @@ function clientResults({ session, panel, ownWrites }: Page): SearchResult[] {
     })),
   });
   return [
-    tab(
-      'Send a request',
-      'request',
-      'client get set increment append delete batch expiry version list read',
-    ),
+    tab('Send a request', 'request', 'client get set increment append delete expiry read retry'),
     tab('Workload', 'workload', 'client load hit rate eviction policy capacity'),
     { name: 'Send a write', icon: Send, run: () => ownWrites.send() },
   ];

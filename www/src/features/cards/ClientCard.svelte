@@ -1,89 +1,44 @@
 <script lang="ts">
 /**
- * The card of a selected client, with tabs for its Redis prompt, a form for one request, and the
- * workload.
+ * The card of a selected client. Its tabs choose how the command line sends a Redis command, or
+ * show the workload instead.
  */
-import Play from '@lucide/svelte/icons/play';
 import { untrack } from 'svelte';
-import type { ClientView, Operation } from '../../engine/core';
+import type { ClientView } from '../../engine/core';
 import { getPage } from '../../state/context';
-import { commandLine } from '../../state/lessons/command-line';
-import { PLAY_BUTTON, SEND_BUTTON } from '../../state/lessons/conditions';
-import Facts from '../../ui/Facts.svelte';
+import { SEND_BUTTON } from '../../state/lessons/conditions';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import Prompt from '../../views/prompt/Prompt.svelte';
-import RequestForm from './RequestForm.svelte';
 import Workload from './Workload.svelte';
 
 let { client }: { client: ClientView } = $props();
-const { session, panel, lessons } = getPage();
+const { session, panel, lessons, commandLine } = getPage();
 
 const TABS = [
-  ['command', 'Command'],
+  ['connection', 'Connection'],
   ['request', 'Request'],
   ['workload', 'Workload'],
 ] as const;
+const ABOUT = {
+  connection: 'Stays with one server, as redis-cli does.',
+  request: 'Finds the leader, and retries until it answers.',
+};
 
-/** The request that the lesson wants this client to send, if any. */
+const tabs = $derived(TABS.filter(([tab]) => tab !== 'connection' || !lessons.lesson));
+/** What the lesson wants this client to do, if anything. */
 const wanted = $derived(lessons.requestTo(client.id));
-/**
- * The tab that opens first: the prompt, unless it can't do what a lesson asks for or an exercise
- * allows.
- */
-const firstTab = untrack((): (typeof TABS)[number][0] => {
-  if (wanted?.do === 'write') return 'workload';
-  const allowed = session.shown.exercise?.file.exercise.allow ?? [];
-  const allows = (...verbs: string[]): boolean => verbs.some((verb) => allowed.includes(verb));
-  const needsRequest =
-    lessons.lesson?.needsRequests ||
-    (wanted && !commandLine(wanted)) ||
-    (allows('put', 'get') && !allows('send', 'redis'));
-  return needsRequest ? 'request' : 'command';
-});
-const shown = $derived(panel.clientTab ?? firstTab);
-/**
- * The key that was written last on any server. Each cache reports its own as `[log index, key]`.
- */
-const lastWritten = $derived(
-  session.shown.details
-    .flatMap(({ cache }) => (cache?.lastWritten ? [cache.lastWritten] : []))
-    .toSorted(([one], [other]) => other - one)[0]?.[1],
-);
-const open = $derived(client.current != null);
-/** Whether a request is open while the run is paused, so that only Play brings its answer. */
-const waits = $derived(open && !session.playback.playing);
-/** Why a request is sent again and again. */
-const reason = $derived.by(() => {
-  if (client.attempts < 2) return undefined;
-  const server = session.shown.nodes.find(({ id }) => id === client.readsFrom);
-  if (server === undefined) return session.shown.leader ? undefined : 'no server leads';
-  if (server.status !== 'up') return `n${server.id} is down`;
-  return server.role === 'leader' || server.leader ? undefined : `n${server.id} reaches no leader`;
-});
-let answers: HTMLElement | undefined = $state();
-/** The height of the answers, in pixels. */
-let height = $state(0);
-/** Whether the open request comes from this card. */
-let sent = false;
-const showAnswers = (): void => answers?.scrollIntoView({ block: 'nearest' });
-async function send(operation: Operation): Promise<void> {
-  await session.actions.act({ ...operation, client: client.id });
-  sent = open;
-  showAnswers();
-}
-// Keep the answers in view as they grow: after the first attempts, more lines tell why the request
-// waits.
-$effect(() => {
-  if (!open) sent = false;
-  else if (height > 0 && sent) showAnswers();
+const opensOnWorkload = untrack(() => wanted?.do === 'write');
+const shown = $derived.by(() => {
+  if (panel.clientTab ? panel.clientTab === 'workload' : opensOnWorkload) return 'workload';
+  return commandLine.sendsRequests ? 'request' : 'connection';
 });
 </script>
 
 <PanelHeader title="c{client.id}" about={client.paused ? 'client, paused' : 'client'}>
   {#snippet beside()}
-    <!-- Pausing doesn't stop the prompt's connection, so that tab has no such button. -->
-    {#if client.session !== undefined && !client.paused && shown !== 'command'}
+    <!-- Pausing doesn't stop a connection, so that tab has no such button. -->
+    {#if client.session !== undefined && !client.paused && shown !== 'connection'}
       <button
         class="quiet"
         data-tip="It stops until the cluster has closed its session, then it resumes"
@@ -95,17 +50,20 @@ $effect(() => {
   {/snippet}
 </PanelHeader>
 <div class="choice" role="group" aria-label="What the client does">
-  {#each TABS as [tab, name] (tab)}
+  {#each tabs as [tab, name] (tab)}
     <button aria-pressed={shown === tab} onclick={() => (panel.clientTab = tab)}>
       {name}
     </button>
   {/each}
 </div>
-{#if shown === 'command'}
-  <Prompt {client} wanted={commandLine(wanted)} />
+{#if shown !== 'workload'}
+  {#if !lessons.lesson}
+    <p class="about soft small">{ABOUT[shown]}</p>
+  {/if}
+  <Prompt {client} />
 {:else}
   <PanelBody label="c{client.id}">
-    {#if shown === 'workload' && wanted?.do === 'write'}
+    {#if wanted?.do === 'write'}
       <p class="soft">c{client.id} writes one key after the other. Each write adds an entry.</p>
       <p>
         <button
@@ -116,49 +74,8 @@ $effect(() => {
           Write {wanted.keys} keys
         </button>
       </p>
-    {:else if shown === 'workload'}
-      <Workload />
     {:else}
-      {#await session.queue.library('requests') then verbs}
-        <RequestForm
-          owner="{session.shown.run} {client.id}"
-          {verbs}
-          {wanted}
-          {lastWritten}
-          servers={session.shown.nodes.map(({ id }) => [
-            id,
-            id === session.shown.leader?.id ? `n${id}, the leader` : `n${id}`,
-          ])}
-          waits={!lessons.leadsTo(SEND_BUTTON, !waits)}
-          {send}
-        />
-      {/await}
-      <div class="answers" bind:this={answers} bind:clientHeight={height}>
-        <Facts
-          rows={[
-            ['Waiting for', client.current ?? 'nothing'],
-            ['Attempts', client.current && client.attempts > 1 ? client.attempts : undefined],
-            ['Reason', client.current ? reason : undefined],
-            ['Queued', client.queued > 0 ? client.queued : undefined],
-            ['Last answer', client.lastAnswer ?? 'none'],
-          ]}
-        />
-        <!--
-          The rows above come and go while time runs, which would move a button under the pointer. So the only button
-          here is one that appears during a pause.
-        -->
-        {#if waits}
-          <p>
-            <button
-              class={lessons.leadsTo(PLAY_BUTTON, true) ? 'solid' : 'quiet'}
-              data-paused
-              onclick={() => session.playback.togglePlay()}
-            >
-              <Play /> {reason && client.attempts > 1 ? 'Resume run' : 'Play to get the answer'}
-            </button>
-          </p>
-        {/if}
-      </div>
+      <Workload />
     {/if}
   </PanelBody>
 {/if}
@@ -168,12 +85,17 @@ $effect(() => {
   flex: none;
   margin: 10px 20px 6px;
 }
-.answers {
-  scroll-margin-bottom: 20px;
-  padding-top: 16px;
-  border-top: 1px solid var(--line);
+.about {
+  margin: 0 20px 4px;
 }
-.answers p {
-  margin-top: 12px;
+@media (max-height: 739px) {
+  :global(.sheets) .about {
+    display: none;
+  }
+}
+@media (max-height: 499px) {
+  .about {
+    display: none;
+  }
 }
 </style>

@@ -1,13 +1,14 @@
 <script lang="ts">
 import { flushSync } from 'svelte';
 import { formatCount } from '../../drawing/format';
-import type { Action, EvictionPolicy } from '../../engine/core';
+import type { Action, EvictionPolicy, ReadPath } from '../../engine/core';
 import { writeTenMegabytes } from '../../state/commands/cluster';
 /**
  * The tab Workload of a client's card. It starts random requests, and sets the cache's policy and
  * capacity.
  */
 import { getPage } from '../../state/context';
+import { READ_PATHS } from '../../state/prompt/draft';
 import HitRate from './HitRate.svelte';
 import { askPolicy } from './policy.svelte';
 
@@ -29,11 +30,7 @@ const POLICIES: Record<EvictionPolicy, string> = {
   'volatile-ttl': 'Keys that expire soonest',
   'volatile-lru': 'LRU among keys that expire',
 };
-const READS = [
-  { id: 'quorum', name: 'ask a majority' },
-  { id: 'lease', name: 'by lease' },
-  { id: 'log', name: 'through the log' },
-] as const;
+const READS = READ_PATHS.filter(([path]) => path !== 'stale');
 /** Typical workloads to start from. */
 const PRESETS = [
   { name: 'Light', rate: 25, keys: 200, reads: 90 },
@@ -47,7 +44,7 @@ let rate = $state(25);
 let reads = $state(90);
 let minValueSize = $state(60);
 let maxValueSize = $state(140);
-let path = $state<(typeof READS)[number]['id']>('quorum');
+let path = $state<ReadPath>('quorum');
 let ttl = $state(0);
 let readThrough = $state(true);
 let form = $state<HTMLFormElement>();
@@ -147,8 +144,8 @@ const queued = $derived(shown.clients.reduce((sum, client) => sum + client.queue
   <label class="labeled">
     Kind of read
     <select bind:value={path}>
-      {#each READS as known (known.id)}
-        <option value={known.id}>{known.name}</option>
+      {#each READS as [value, name] (value)}
+        <option {value}>{name}</option>
       {/each}
     </select>
   </label>

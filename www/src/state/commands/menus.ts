@@ -352,19 +352,18 @@ export function linkMenu(page: Page, link: LinkEnds): MenuEntry[] {
 }
 
 export function clientMenu(
-  { session, panel, keys, incidents }: Page,
+  { session, panel, keys, incidents, commandLine }: Page,
   { id }: ClientView,
 ): MenuEntry[] {
   if (session.shown.isReplay) return [{ name: 'Show the commands', run: () => incidents.list({}) }];
   const key = session.shown.stage?.clients[id - 1]?.key;
-  const open = (tab: typeof panel.clientTab) => () => {
-    panel.clientTab = tab;
+  const openWorkload = (): void => {
+    panel.clientTab = 'workload';
     session.select({ client: id });
   };
   return [
-    { name: 'Send a request', run: open('request') },
-    { name: 'Type a command', run: open('command') },
-    { name: 'Start a workload', run: open('workload') },
+    { name: 'Type a command', run: () => commandLine.open(id) },
+    { name: 'Start a workload', run: openWorkload },
     ...(key ? [{ name: 'Follow its key', run: () => keys.follow(key) }] : []),
   ];
 }

@@ -36,7 +36,8 @@ async function runUntil(
 async function writeAndSnapshot(session: Session, value: string): Promise<NodeView | undefined> {
   const { actions, shown } = session;
   const last = shown.leader?.last ?? 0;
-  if (!(await actions.carryOut({ do: 'put', client: 1, key: 'missed', value }))) return undefined;
+  const command = `SET missed ${value}`;
+  if (!(await actions.carryOut({ do: 'redis', client: 1, command }))) return undefined;
   const leader = await runUntil(session, ({ applied }) => applied > last);
   if (!leader || !(await actions.carryOut({ do: 'take_snapshot', node: leader.id })))
     return undefined;

@@ -2,7 +2,10 @@
 
 /** The playground's words for the actions that a scenario file names differently. */
 const WORDS: Readonly<Record<string, string>> = {
-  put: 'set',
+  put: 'send SET',
+  get: 'send GET',
+  delete: 'send DEL',
+  increment: 'send INCR',
   mend: 'heal a link',
   cut: 'cut a link',
   heal: 'heal the network',

@@ -24,8 +24,8 @@ import {
   OPEN_ENTRY,
   onServer,
   PLAY,
-  put,
   restart,
+  send,
   serverElement,
   writeAcknowledged,
 } from './conditions';
@@ -54,7 +54,6 @@ export const lesson: Lesson = {
   id: 'commit',
   title: 'How many servers can fail?',
   opening: { scenario: 'lesson-five', at: 600_000 },
-  needsRequests: true,
   clients: 1,
   messages: ['request'],
   steps: [
@@ -79,11 +78,11 @@ export const lesson: Lesson = {
             'Three of five servers have stored the write, so the leader has committed it and said OK. The followers apply it a moment later.',
           when: writeAcknowledged,
           allows: [ONE_WRITE],
-          show: [put(1, 'lamp', 'lit')],
+          show: [send(1, 'SET lamp lit')],
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click a follower and choose Crash. Then click a client, send a SET and press Play.',
+      hint: 'Click a follower and choose Crash. Then click c1, send `SET lamp lit` and press Play.',
       speed: 1 / 20,
     },
     {
@@ -106,14 +105,14 @@ export const lesson: Lesson = {
           says: 'Send a write',
           result: 'The write is on its way to the leader.',
           when: all(({ since }) => since.some(isWriteRequest), leaderConnected),
-          allows: [{ ...ONE_WRITE, needsForm: true }],
+          allows: [ONE_WRITE],
           missed: [
             {
               when: not(leaderConnected),
               says: 'The leader has stepped down before your write. Send it before you press Play.',
             },
           ],
-          show: [put(1, 'lamp', 'out')],
+          show: [send(1, 'SET lamp out')],
           highlight: [CLIENT],
         },
         {
@@ -205,7 +204,7 @@ export const lesson: Lesson = {
           result: 'The other three have a new leader, and the write is committed.',
           when: all(downOrIsolated(2), leaderConnected, writeAcknowledged),
           allows: [ONE_WRITE],
-          show: [put(1, 'lamp', 'lit again')],
+          show: [send(1, 'SET lamp "lit again"')],
           highlight: [CLIENT],
         },
       ],

@@ -6,7 +6,7 @@ import type {
   Facts,
   MessageKind,
   NodeView,
-  Operation,
+  ReadPath,
 } from '../../engine/core';
 import { hasKind } from '../../engine/event-kinds';
 import type {
@@ -298,11 +298,16 @@ export const onServer = (
     return node && { do: action, node: node.id };
   }, until);
 
-export const request = (client: number, operation: Operation, until?: Condition): DemoStep =>
-  act(() => ({ ...operation, client }), until);
+/** Sends a Redis command, such as `SET color blue`. */
+export const send = (client: number, command: string, until?: Condition): DemoStep =>
+  act(() => ({ do: 'redis', client, command }), until);
 
-export const put = (client: number, key: string, value: string, until?: Condition): DemoStep =>
-  request(client, { do: 'put', key, value }, until);
+/** Sends a read of c1 to a server, or does nothing if there is no such server. */
+export const readFrom = (find: FindServer, command: string, path?: ReadPath): DemoStep =>
+  act((run) => {
+    const node = find(run);
+    return node && { do: 'redis', client: 1, command, node: node.id, ...(path && { path }) };
+  });
 
 export const restart: DemoStep = onServer(downServer, 'restart');
 export const heal: DemoStep = act(() => ({ do: 'heal' }));

@@ -4,7 +4,6 @@
  * offers its way back instead of its text.
  */
 import type { Action } from '../../engine/core';
-import { requestOf } from './command-line';
 import type { Goal, GoalContext, Move, RunAction, RunState } from './lesson';
 
 const NOT_ASKED = "This task doesn't ask for that";
@@ -42,13 +41,15 @@ class Tally {
     if (written == null) return NOT_ASKED;
     if (isRead) return undefined;
 
-    const action = requestOf(written, words) ?? plainFormOf(written);
-    const move = this.moves.find(({ verbs }) => verbs.includes(action.do));
+    const action = plainFormOf(written);
+    const [name, ...args] = words;
+    const verb = name?.toUpperCase() ?? action.do;
+    const move = this.moves.find(({ verbs }) => verbs.some((allowed) => allowed === verb));
     if (move === undefined || move.value?.(action, this.before) === false) return NOT_ASKED;
+    if (move.command && move.command !== [verb, ...args].join(' ')) return NOT_ASKED;
     const target = targetOf(action);
     if (move.target && (target === undefined || !move.target.has(target, this.before)))
       return `That was not ${move.target.name}`;
-    if (move.needsForm && written.do === 'send') return 'This task needs the tab Request';
 
     const isRepeated = this.#made.some((made) => made.move === move && made.target === target);
     if (move.count !== 'any' && (isRepeated || !this.#isDue(move)))

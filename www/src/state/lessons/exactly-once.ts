@@ -17,16 +17,16 @@ import {
   not,
   onServer,
   PLAY,
-  request,
+  send,
   sent,
   serverElement,
   stepUntil,
   valueRead,
 } from './conditions';
 import type { Condition, DemoStep, FindControl, Lesson, Move, Remark, RunState } from './lesson';
-import { THE_LEADER, theClient } from './moves';
+import { THE_LEADER, toSend } from './moves';
 
-const increment: DemoStep = request(1, { do: 'increment', key: 'visits' });
+const increment: DemoStep = send(1, 'INCR visits');
 const answered = (run: RunState): boolean => run.clients[0]?.current == null;
 const answerInFlight = (run: RunState): boolean =>
   run.messages.some((message) => message.kind === 'response' && message.to === 'c1');
@@ -43,13 +43,7 @@ const recognizedAfterElection: Condition = (context) => {
   return happened('duplicate', leader)({ ...context, since });
 };
 
-const ONE_VISIT: Move = {
-  verbs: ['increment'],
-  target: theClient(1),
-  value: (action) =>
-    action.do === 'increment' && action.key === 'visits' && (action.add ?? 1) === 1,
-  needsForm: true,
-};
+const ONE_VISIT = toSend('INCR visits', 1);
 const DROP_ANSWER: Move = {
   verbs: ['drop'],
   value: (action) =>
@@ -78,7 +72,6 @@ export const lesson: Lesson = {
   id: 'exactly-once',
   title: 'Count every visit once',
   opening: { scenario: 'lesson-three', at: 500_000 },
-  needsRequests: true,
   clients: 1,
   messages: ['request', 'response'],
   steps: [
@@ -103,7 +96,7 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click c1, choose INCRBY, enter `visits` and send. Then press Play.',
+      hint: 'Click c1, type `INCR visits` and press Enter. Then press Play.',
       speed: 1 / 30,
     },
     {
@@ -186,7 +179,7 @@ export const lesson: Lesson = {
           says: 'Send `GET visits`, and play until c1 gets its answer',
           result: 'The count is right: the two marked entries have added only one visit.',
           when: all(sent('GET visits', 1), valueRead(1, '2')),
-          show: [request(1, { do: 'get', key: 'visits' })],
+          show: [send(1, 'GET visits')],
           highlight: [CLIENT],
         },
         {
@@ -210,7 +203,7 @@ export const lesson: Lesson = {
           ],
         },
       ],
-      hint: 'Click c1, choose GET and enter `visits`.',
+      hint: 'Click c1, type `GET visits` and press Enter. Then press Play.',
       speed: 1 / 30,
     },
     {

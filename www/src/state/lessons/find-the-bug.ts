@@ -3,7 +3,6 @@
  */
 import {
   acknowledged,
-  act,
   all,
   any,
   CLIENT,
@@ -14,20 +13,20 @@ import {
   oldLeader,
   onServer,
   PLAY,
-  put,
+  readFrom,
   SECOND_CLIENT,
+  send,
   sent,
   serverElement,
   valueRead,
 } from './conditions';
 import type { Lesson } from './lesson';
-import { THE_LEADER, toSet } from './moves';
+import { THE_LEADER, toSend } from './moves';
 
 export const lesson: Lesson = {
   id: 'mistake',
   title: 'Find the bug',
   opening: { scenario: 'lesson-something-is-wrong', at: 600_000 },
-  needsRequests: true,
   steps: [
     {
       title: 'Everything works',
@@ -39,18 +38,18 @@ export const lesson: Lesson = {
         {
           says: 'Send the write, and play until the client gets its OK',
           when: acknowledged('SET door open'),
-          allows: [toSet('door', 'open')],
-          show: [put(1, 'door', 'open')],
+          allows: [toSend('SET door open')],
+          show: [send(1, 'SET door open')],
           highlight: [CLIENT],
         },
         {
           says: 'Send the read, and play until the client gets the value',
           when: all(sent('GET door'), valueRead()),
-          show: [act(() => ({ do: 'get', client: 1, key: 'door' }))],
+          show: [send(1, 'GET door')],
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click c1, send a SET, then a GET.',
+      hint: 'Click c1, type `SET door open` and press Enter. Play, and then do the same with `GET door`.',
       speed: 1 / 30,
     },
     {
@@ -86,8 +85,8 @@ export const lesson: Lesson = {
         {
           says: 'Send the write, and play until c2 gets its OK',
           when: acknowledged('SET door closed', 2),
-          allows: [toSet('door', 'closed', 2)],
-          show: [put(2, 'door', 'closed')],
+          allows: [toSend('SET door closed', 2)],
+          show: [send(2, 'SET door closed')],
           highlight: [SECOND_CLIENT],
         },
       ],
@@ -105,12 +104,7 @@ export const lesson: Lesson = {
         {
           says: 'Read the old value, so that a check fails',
           when: any(checkFailed('Reads are fresh'), checkFailed('Linearizable')),
-          show: [
-            act((run) => {
-              const node = oldLeader(run) ?? isolatedServer(run);
-              return node && { do: 'get', client: 1, key: 'door', node: node.id };
-            }),
-          ],
+          show: [readFrom((run) => oldLeader(run) ?? isolatedServer(run), 'GET door')],
           highlight: [CLIENT],
         },
         {
@@ -139,7 +133,7 @@ export const lesson: Lesson = {
           ],
         },
       ],
-      hint: 'Which server still has `open`? Pick it as the server to ask.',
+      hint: 'Which server still has `open`? Type `GET door`, and pick that server to ask.',
       speed: 1 / 50,
     },
   ],

@@ -22,19 +22,16 @@ import {
   onServer,
   PLAY,
   playUntil,
-  put,
+  readFrom,
+  send,
   sent,
   server,
   serverElement,
 } from './conditions';
 import type { Condition, DemoStep, FindServer, Lesson, Remark, Step } from './lesson';
-import { HEALING, THE_LEADER, toSet } from './moves';
+import { HEALING, THE_LEADER, toSend } from './moves';
 
-const byLease = (find: FindServer): DemoStep =>
-  act((run) => {
-    const node = find(run);
-    return node && { do: 'get', client: 1, key: 'harbor', node: node.id, path: 'lease' };
-  });
+const byLease = (find: FindServer): DemoStep => readFrom(find, 'GET harbor', 'lease');
 
 const n1 = server(1);
 const n1Isolated = exists(isolatedServer, ({ id }) => id === 1);
@@ -47,7 +44,7 @@ const LEASE_ENDED: Remark = {
 
 const isOpen = acknowledged('SET harbor open');
 const isClosed = acknowledged('SET harbor closed');
-const close = put(2, 'harbor', 'closed', isClosed);
+const close = send(2, 'SET harbor closed', isClosed);
 
 /** The drift of each server's clock in the challenge, in ppm. */
 const DRIFTS = [-400_000, 500_000, 500_000];
@@ -82,7 +79,6 @@ export const lesson: Lesson = {
   title: 'Fast reads, wrong clocks',
   // The lease has its full length only once the followers have stored and sent their promises.
   opening: { scenario: 'lesson-leases', at: 1_600_000 },
-  needsRequests: true,
   messages: ['response'],
   steps: [
     {
@@ -98,8 +94,8 @@ export const lesson: Lesson = {
           result:
             "`harbor` is open in the leader's cache. The followers apply the write a moment later.",
           when: isOpen,
-          allows: [toSet('harbor', 'open', 1)],
-          show: [put(1, 'harbor', 'open')],
+          allows: [toSend('SET harbor open', 1)],
+          show: [send(1, 'SET harbor open')],
           highlight: [CLIENT],
         },
         {
@@ -107,18 +103,18 @@ export const lesson: Lesson = {
           result:
             'n1 has asked the followers whether it still leads, and only now sends its answer. This **majority read** costs a message to them and back: one **round trip**.',
           when: all(sent('GET harbor'), happened('read-confirmed', n1)),
-          show: [act(() => ({ do: 'get', client: 1, key: 'harbor' }))],
+          show: [send(1, 'GET harbor')],
           highlight: [CLIENT],
         },
       ],
-      hint: 'Click a client and send a SET, then a GET.',
+      hint: 'Click c1, type `SET harbor open` and press Enter. Play, and then do the same with `GET harbor`.',
       speed: 1 / 40,
     },
     {
       title: 'A lease',
       text: [
         'A follower that hears from the leader gives no vote for the next 300 ms. So the leader has a **lease**: a time in which no other server can be elected. It is a little shorter, to be safe. The bars show what is left.',
-        'Click c1, and send `GET harbor` with "by lease" under More options.',
+        'Click c1, and send `GET harbor` with "by lease" as the kind of read.',
       ],
       source: 'Raft dissertation, section 6.4.1',
       note: timeLeft,
@@ -131,7 +127,7 @@ export const lesson: Lesson = {
           highlight: [CLIENT],
         },
       ],
-      hint: 'Choose GET, open More options, and pick "by lease" as the kind of read.',
+      hint: 'Type `GET harbor`. The choice of the server and of the kind of read then appears above it.',
       speed: 1 / 40,
     },
     {
@@ -296,7 +292,7 @@ export const lesson: Lesson = {
             },
           ],
           show: [
-            put(1, 'harbor', 'open', isOpen),
+            send(1, 'SET harbor open', isOpen),
             ...DRIFTS.map(() => driftNext),
             onServer(leader, 'isolate'),
             playUntil(exists(oldLeader)),

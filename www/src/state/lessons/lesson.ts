@@ -96,18 +96,24 @@ export interface Role {
   readonly has: (id: number, before: RunState) => boolean;
 }
 
+/** The Redis commands with which lessons write. */
+export type WriteCommand = 'SET' | 'INCR' | 'INCRBY';
+
 /** Something that a goal asks the learner to do. */
 export interface Move {
-  /** Each of them makes the move. No other move of the goal may have one of them. */
-  readonly verbs: readonly Action['do'][];
+  /**
+   * The actions and Redis commands that make the move. No other move of the goal may have one of
+   * them.
+   */
+  readonly verbs: readonly (Action['do'] | WriteCommand)[];
+  /** The only Redis command that will do, with its arguments. The default is any. */
+  readonly command?: string;
   /** The default is any server or client. */
   readonly target?: Role;
-  /** Checks the action's other fields, such as its key and value. */
+  /** Checks the action's other fields, such as the groups of a partition. */
   readonly value?: (action: Action, before: RunState) => boolean;
   /** How often it is made, each time with another target. The default is once. */
   readonly count?: number | 'any';
-  /** Whether a typed command won't do, because the client must repeat the request by itself. */
-  readonly needsForm?: boolean;
 }
 
 /** What a step waits for. */
@@ -221,11 +227,6 @@ export interface Lesson {
   readonly id: string;
   readonly title: string;
   readonly opening: Opening;
-  /**
-   * Whether a client's card opens on Request, as lessons about its server, its retries or its
-   * answers need.
-   */
-  readonly needsRequests?: boolean;
   /** How many clients the stage draws, unless a further one has a request. The default is all. */
   readonly clients?: number;
   /** Whether the stage leaves out the caches, because no step is about values. */

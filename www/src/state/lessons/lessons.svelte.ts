@@ -365,7 +365,7 @@ export class Lessons implements StepList {
     return index < this.at || (index === this.at && this.stepDone) ? 'passed' : undefined;
   }
 
-  /** Returns the request to a client that the current goal waits for. */
+  /** Returns the action of a client that the current goal waits for. */
   requestTo(client: number): Action | undefined {
     return this.#moves.find((action) => 'client' in action && action.client === client);
   }

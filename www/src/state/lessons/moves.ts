@@ -1,7 +1,9 @@
 /** Building blocks of lessons: the moves that a goal allows, and the roles of their targets. */
 import type { ServiceMode } from '../../engine/core';
 import { isFollower, leader } from './conditions';
-import type { Move, Role } from './lesson';
+import type { Move, Role, WriteCommand } from './lesson';
+
+const WRITE_COMMANDS: readonly WriteCommand[] = ['SET', 'INCR', 'INCRBY'];
 
 export const THE_LEADER: Role = { name: 'the leader', has: (id, run) => id === leader(run)?.id };
 
@@ -15,17 +17,16 @@ export const THE_CRASHED_SERVER: Role = {
   has: (id, run) => run.nodes.some((node) => node.id === id && node.status !== 'up'),
 };
 
-export const theClient = (client: number): Role => ({
+const theClient = (client: number): Role => ({
   name: `c${client}`,
   has: (id) => id === client,
 });
 
-/** Allows `SET key value` without options, from this client or else from any. */
-export const toSet = (key: string, value: string, client?: number): Move => ({
-  verbs: ['put'],
+/** Allows exactly this command, such as `SET color red`, from this client or else from any. */
+export const toSend = (command: `${WriteCommand} ${string}`, client?: number): Move => ({
+  verbs: WRITE_COMMANDS,
+  command,
   ...(client !== undefined && { target: theClient(client) }),
-  value: (action) =>
-    action.do === 'put' && action.key === key && action.value === value && !action.ttl,
 });
 
 export const toSwitchModel = (...modes: readonly ServiceMode[]): Move => ({
@@ -34,8 +35,8 @@ export const toSwitchModel = (...modes: readonly ServiceMode[]): Move => ({
 });
 
 /** One write of c1, with any key and value. */
-export const ONE_WRITE: Move = { verbs: ['put', 'increment'], target: theClient(1) };
-export const ANY_WRITES: Move = { verbs: ['put', 'increment', 'write'], count: 'any' };
+export const ONE_WRITE: Move = { verbs: WRITE_COMMANDS, target: theClient(1) };
+export const ANY_WRITES: Move = { verbs: [...WRITE_COMMANDS, 'write'], count: 'any' };
 export const ONE_RESTART: Move = { verbs: ['restart'] };
 /** Healing the network, at once or link by link. */
 export const HEALING: Move = { verbs: ['heal', 'mend'], count: 'any' };

@@ -14,13 +14,14 @@ import {
   not,
   oldLeader,
   PLAY,
-  put,
+  readFrom,
+  send,
   sent,
   THIRD_CLIENT,
   valueRead,
 } from './conditions';
-import type { Condition, Lesson, Move, RunState } from './lesson';
-import { HEALING, toSet } from './moves';
+import type { Condition, FindServer, Lesson, Move, RunState } from './lesson';
+import { HEALING, toSend } from './moves';
 
 /**
  * Returns the groups of servers that can exchange messages in both directions, directly or through
@@ -51,6 +52,15 @@ const PARTITION: Move = {
     action.do === 'partition' && leavesLeaderOneFollower(action.groups, before),
 };
 
+/**
+ * The old leader. In the run of an old link it has stepped down, and the first server of the
+ * smaller side takes its place.
+ */
+const leaderOfSmallerSide: FindServer = (run) => {
+  const side = groups(run).find((group) => group.length === 2);
+  return oldLeader(run) ?? run.nodes.find(({ id }) => side?.includes(id));
+};
+
 const readsFromSmallerSide: Condition = (run) => {
   const old = oldLeader(run);
   const side = old ? [old.id] : (groups(run).find((group) => group.length === 2) ?? []);
@@ -66,7 +76,6 @@ export const lesson: Lesson = {
   id: 'partitions',
   title: 'A network cut in two',
   opening: { scenario: 'lesson-partition', at: 600_000 },
-  needsRequests: true,
   messages: ['request'],
   steps: [
     {
@@ -80,8 +89,8 @@ export const lesson: Lesson = {
           result:
             'A majority has stored red, and the leader has applied it. The followers learn of the commit a moment later.',
           when: acknowledged('SET color red', 1),
-          allows: [toSet('color', 'red', 1)],
-          show: [put(1, 'color', 'red')],
+          allows: [toSend('SET color red', 1)],
+          show: [send(1, 'SET color red')],
           highlight: [CLIENT],
         },
         {
@@ -91,7 +100,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
       ],
-      hint: 'Click c1, send a SET and press Play.',
+      hint: 'Click c1, type `SET color red` and press Enter. Then press Play.',
       speed: 1 / 20,
     },
     {
@@ -141,8 +150,8 @@ export const lesson: Lesson = {
           result:
             'Three servers have stored blue, so the new leader has committed it. The smaller side knows nothing of it.',
           when: acknowledged('SET color blue', 3),
-          allows: [{ ...toSet('color', 'blue', 3), needsForm: true }],
-          show: [put(3, 'color', 'blue')],
+          allows: [toSend('SET color blue', 3)],
+          show: [send(3, 'SET color blue')],
           highlight: [THIRD_CLIENT],
         },
       ],
@@ -167,15 +176,7 @@ export const lesson: Lesson = {
               says: 'That read does not go to the old leader. Pick it as the server to ask.',
             },
           ],
-          show: [
-            act((run) => {
-              const side = groups(run).find((group) => group.length === 2);
-              // In the run of an old link, the old leader has stepped down, so ask the first server
-              // of the smaller side.
-              const node = oldLeader(run)?.id ?? side?.toSorted()[0];
-              return node === undefined ? undefined : { do: 'get', client: 1, key: 'color', node };
-            }),
-          ],
+          show: [readFrom(leaderOfSmallerSide, 'GET color')],
           highlight: [CLIENT],
         },
         {
@@ -190,7 +191,7 @@ export const lesson: Lesson = {
           highlight: [PLAY],
         },
       ],
-      hint: 'Click c1, choose GET, and pick the old leader as the server to ask.',
+      hint: 'Click c1, type `GET color`, and pick the old leader as the server to ask.',
       speed: 1 / 10,
     },
     {

@@ -13,7 +13,7 @@ import {
   onServer,
   PLAY,
   playUntil,
-  put,
+  send,
   serverElement,
   writeAcknowledged,
 } from './conditions';
@@ -33,7 +33,6 @@ export const lesson: Lesson = {
   id: 'story-conflict',
   title: 'Your turn',
   opening: { scenario: 'lesson-patient-clients', at: 400_000 },
-  needsRequests: true,
   steps: [
     {
       title: 'Lose an entry, keep the write',
@@ -49,24 +48,15 @@ export const lesson: Lesson = {
           allows: 'anything',
           missed: [
             {
-              when: all(
-                writeAcknowledged,
-                not(writeReplaced),
-                exists(isolatedServer, (node) => node.last > node.commit),
-              ),
-              says: "The isolated server's entry only opens a session, as a client's first command does. Send your write in the tab Request.",
-            },
-            {
               when: all(writeAcknowledged, not(writeReplaced)),
               says: 'The write has its OK, but none of its entries has to go. Isolate the leader, and send the write before you play.',
             },
           ],
           show: [
             onServer(leader, 'isolate'),
-            put(
+            send(
               1,
-              'boat',
-              'one',
+              'SET boat one',
               exists(isolatedServer, (node) => node.last > node.commit),
             ),
             playUntil(writeAcknowledged),

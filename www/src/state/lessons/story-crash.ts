@@ -10,9 +10,9 @@ import {
   newLeaderElected,
   onServer,
   PLAY,
-  request,
   restart,
   SECOND_CLIENT,
+  send,
   sent,
   serverElement,
   valueRead,
@@ -25,7 +25,7 @@ const CRASH_LEADER: Move = { verbs: ['crash'], target: THE_LEADER };
 const leaderDown: Condition = ({ nodes, before }) =>
   nodes.some(({ id, status }) => id === leader(before)?.id && status === 'down');
 const oneLeft = downOrIsolated(2);
-const read = request(2, { do: 'get', key: 'color' });
+const read = send(2, 'GET color');
 
 export const lesson: Lesson = {
   id: 'story-crash',
@@ -82,7 +82,7 @@ export const lesson: Lesson = {
           highlight: [serverElement(downServer)],
         },
         {
-          says: 'Click c2, and send `GET color`',
+          says: 'Click c2, send `GET color`, and play',
           when: all(sent('GET color', 2), valueRead(2)),
           show: [read],
           highlight: [SECOND_CLIENT],

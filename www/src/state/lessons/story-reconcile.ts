@@ -10,9 +10,9 @@ import {
   onServer,
   PLAY,
   playUntil,
-  put,
   restart,
   selected,
+  send,
   server,
   serverElement,
   writeAcknowledged,
@@ -64,7 +64,7 @@ export const lesson: Lesson = {
             },
           ],
           show: [
-            put(1, 'old', 'life'),
+            send(1, 'SET old life'),
             playUntil(writeAcknowledged),
             onServer(third, 'crash'),
             recreate,
@@ -82,7 +82,7 @@ export const lesson: Lesson = {
           allows: [ANY_WRITES, ONE_RESTART],
           show: [
             playUntil(exists(leader)),
-            put(2, 'new', 'life'),
+            send(2, 'SET new life'),
             playUntil(writeAcknowledged),
             restart,
           ],

@@ -9,11 +9,11 @@ import {
   leader,
   leaderConnected,
   onServer,
-  put,
+  send,
   serverElement,
 } from './conditions';
 import type { Lesson } from './lesson';
-import { A_FOLLOWER, toSet } from './moves';
+import { A_FOLLOWER, toSend } from './moves';
 
 export const lesson: Lesson = {
   id: 'story-write',
@@ -35,14 +35,14 @@ export const lesson: Lesson = {
           highlight: [serverElement(follower)],
         },
         {
-          says: 'Click c1, and send `SET fruit pear`',
+          says: 'Click c1, send `SET fruit pear`, and play',
           when: all(acknowledged('SET fruit pear', 1), (context) =>
             context.nodes.some(
               (node) => node.status === 'up' && node.last < (leader(context)?.commit ?? 0),
             ),
           ),
-          allows: [toSet('fruit', 'pear', 1)],
-          show: [put(1, 'fruit', 'pear')],
+          allows: [toSend('SET fruit pear', 1)],
+          show: [send(1, 'SET fruit pear')],
           highlight: [CLIENT],
         },
       ],

@@ -29,6 +29,10 @@ export const usage = ({ name, syntax }: RedisCommandInfo): string =>
 export const needsServer = ({ name, runs }: RedisCommandInfo): string =>
   `${runs === 'script' ? 'Scripts need' : `${name.toUpperCase()} needs`} the real server. Start one with "flotilla dev".`;
 
+/** Tells whether only a connection can carry a command. */
+export const needsConnection = ({ blocks, runs }: RedisCommandInfo): boolean =>
+  blocks || runs === 'connection';
+
 const OVERVIEW = `SET pet cat        stores a value
 GET pet            reads it
 INCR visits        counts up

@@ -1,6 +1,6 @@
 /**
- * The Redis prompts of all clients. Unless a typed line opens its steps, the run plays until no
- * prompt expects a further reply.
+ * The Redis prompts of all clients. Unless a line on a connection opens its steps, the run plays
+ * until no connection expects a further reply. A request leaves time to the visitor.
  */
 import { untrack } from 'svelte';
 import { SvelteMap } from 'svelte/reactivity';
@@ -8,6 +8,8 @@ import { formatCount } from '../../drawing/format';
 import type { Session } from '../session/session.svelte';
 import type { Story } from '../stories/story.svelte';
 import type { WalkthroughController } from '../walkthrough/controller.svelte';
+import type { CommandLine } from './command-line.svelte';
+import type { ReadOptions } from './draft';
 import type { CommandRow } from './help';
 import { commandsIn } from './lines';
 import { Terminal } from './terminal.svelte';
@@ -40,6 +42,7 @@ export class Prompt {
     private readonly session: Session,
     private readonly walkthroughs: WalkthroughController,
     private readonly story: Story,
+    private readonly commandLine: CommandLine,
   ) {
     // Ignore a failure, because the playground already reports a core that doesn't load.
     this.#loaded = this.#load().catch(() => undefined);
@@ -83,13 +86,16 @@ export class Prompt {
   }
 
   open(client: number): Terminal {
-    const terminal = this.of(client) ?? new Terminal(this.session, client, () => this.commands);
+    const giveBack = (line: string): void => this.commandLine.giveBack(line);
+    const terminal =
+      this.of(client) ?? new Terminal(this.session, client, () => this.commands, giveBack);
     this.#terminals.set(client, terminal);
     return terminal;
   }
 
-  /** Runs each line of the text. */
-  async send(client: number, text: string): Promise<void> {
+  /** Runs each line of the text. `options` apply to requests that only read. */
+  async send(client: number, text: string, options: ReadOptions = {}): Promise<void> {
+    const { sendsRequests } = this.commandLine;
     const lines = commandsIn(text);
     if (lines.length > MAX_COMMANDS) {
       this.open(client).refuse(
@@ -102,6 +108,7 @@ export class Prompt {
       if (line !== this.history.at(-1)) this.history = [...this.history, line].slice(-MAX_HISTORY);
     await this.session.queue.whileBusy(async () => {
       await this.#loaded;
+      if (sendsRequests) return this.open(client).request(lines, options);
       this.open(client).type(lines);
       await this.#advance();
     });

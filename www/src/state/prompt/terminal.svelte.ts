@@ -1,13 +1,18 @@
 /**
- * The prompt of one client in one run. Each line is an action on the client's connection, and the
- * core tells what came of it, so both follow the timeline. As in a terminal, a line that is typed
- * while the client waits is sent after the reply. While steps hold the run, it is pipelined instead.
+ * The prompt of one client in one run. Each line is an action, and the core tells what came of it,
+ * so both follow the timeline.
+ *
+ * A line is sent as a request, or on the client's connection. There, as in a terminal, a line that
+ * is typed while the client waits is sent after the reply. While steps hold the run, it is
+ * pipelined instead.
  */
 
 import type { Action, PromptState, TranscriptLine } from '../../engine/core';
+import { errorText } from '../../engine/error-text';
 import { REPLACED } from '../session/replaced';
 import type { Session } from '../session/session.svelte';
-import { type CommandRow, helpText } from './help';
+import type { ReadOptions } from './draft';
+import { type CommandRow, commandOf, helpText, needsConnection, needsServer } from './help';
 import { replyText } from './reply';
 
 const MAX_LOCAL_LINES = 200;
@@ -40,6 +45,8 @@ export class Terminal {
     private readonly session: Session,
     readonly client: number,
     private readonly table: () => readonly CommandRow[],
+    /** Called with a line that can't be sent, so that the visitor can correct it. */
+    private readonly giveBack: (line: string) => void,
   ) {}
 
   // The core's state of this prompt. It is a getter, because a `$derived` would end with the card
@@ -56,6 +63,11 @@ export class Terminal {
     return [...this.#transcript.filter(({ step }) => step > this.#clearedAt), ...this.#localLines]
       .filter(({ step }) => step <= this.session.shown.step)
       .sort((a, b) => a.step - b.step);
+  }
+
+  /** Whether a command was sent as a request, and has no answer yet. */
+  get awaitsRequest(): boolean {
+    return !this.state?.open && this.lines.some(({ waits }) => waits);
   }
 
   /** Tells whether the next line can run now. If `pipelines`, it needn't wait for a reply. */
@@ -99,28 +111,71 @@ export class Terminal {
    * any was pipelined behind another.
    */
   async advance(): Promise<boolean> {
-    const { session, label } = this;
-    const { step } = session.shown;
     const [input = '', ...later] = this.ahead;
     this.ahead = later;
+    if (this.#runLocally(input)) return false;
+    if (!(await this.#isCommand(input))) {
+      this.#reject(input, { output: 'Invalid argument(s)', isError: true });
+      return false;
+    }
 
+    const { client } = this;
+    const lines = [input, ...(await this.#takeCommands())];
+    const isPipelined = lines.length > 1 || Boolean(this.state?.open);
+    const sends = lines.map((line): Action => ({ do: 'send', client, lines: [line] }));
+    if (await this.#send(input, sends)) return isPipelined;
+    this.ahead = [];
+    return false;
+  }
+
+  /**
+   * Sends the lines as requests, or none of them if one has a mistake. They don't wait here,
+   * because the client sends each when it has the answer to the one before.
+   */
+  async request(lines: readonly string[], options: ReadOptions): Promise<void> {
+    const requests: Action[] = [];
+    for (const command of lines) {
+      if (this.#runLocally(command)) continue;
+      const mistake = await this.#mistakeInRequest(command);
+      if (mistake) return this.#reject(command, mistake);
+      const reads = commandOf(this.table(), command)?.reads;
+      requests.push({ do: 'redis', client: this.client, command, ...(reads && options) });
+    }
+    if (requests.length > 0) await this.#send(lines[0] ?? '', requests);
+  }
+
+  /** Returns what to print for a line that can't be a request. */
+  async #mistakeInRequest(line: string): Promise<Partial<Line> | undefined> {
+    const row = commandOf(this.table(), line);
+    if (row && !row.runsHere) return { note: `Not sent: ${needsServer(row)}` };
+    if (row && needsConnection(row))
+      return { note: `Not sent: ${row.name.toUpperCase()} works only on a connection.` };
+    try {
+      await this.session.queue.library('commandWords', line);
+      return undefined;
+    } catch (error) {
+      return { output: errorText(error), isError: true };
+    }
+  }
+
+  /** Drops the local lines of later moments, and runs HELP or CLEAR. Returns false for others. */
+  #runLocally(input: string): boolean {
+    const { step } = this.session.shown;
     this.#localLines = this.#localLines.filter((line) => line.step <= step);
     this.#clearedAt = Math.min(this.#clearedAt, step);
-    const print = (content: Partial<Line>): void => this.#print({ step, label, input, ...content });
 
     const help = HELP.exec(input);
-    if (help) print({ output: helpText(this.table(), help[1] ?? '') });
+    if (help) this.#print({ input, output: helpText(this.table(), help[1] ?? '') });
     else if (CLEAR.test(input)) {
       this.#localLines = [];
       this.#clearedAt = step;
-    } else if (await this.#isCommand(input)) {
-      const lines = [input, ...(await this.#takeCommands())];
-      const isPipelined = lines.length > 1 || Boolean(this.state?.open);
-      if (await this.#send(lines)) return isPipelined;
-      this.ahead = [];
-      print({ note: `Not sent: ${session.feedback.notice || session.feedback.problem?.text}` });
-    } else print({ output: 'Invalid argument(s)', isError: true });
-    return false;
+    } else return false;
+    return true;
+  }
+
+  #reject(input: string, reason: Partial<Line>): void {
+    this.#print({ input, ...reason });
+    this.giveBack(input);
   }
 
   /** Tells whether a line is one for the server. */
@@ -139,12 +194,13 @@ export class Terminal {
     return commands;
   }
 
-  /** Sends the lines as one change of the run. Returns whether that worked. */
-  async #send(lines: readonly string[]): Promise<boolean> {
-    const { actions, shown } = this.session;
-    const sends = lines.map((line): Action => ({ do: 'send', client: this.client, lines: [line] }));
+  /** Makes one change of the run from the actions for `input`. Returns whether that worked. */
+  async #send(input: string, sends: readonly Action[]): Promise<boolean> {
+    const { actions, shown, feedback } = this.session;
     const isSent = await actions.act(...sends);
     this.#lastInputAt = shown.step;
+    if (!isSent)
+      this.#reject(input, { note: `Not sent: ${feedback.notice || feedback.problem?.text}` });
     return isSent;
   }
 

@@ -27,7 +27,7 @@ export class OwnWrites {
     const sent = done.filter(
       ({ id, byHand }) => byHand && actionFacts.get(id)?.place === `c${client}`,
     );
-    return { do: 'put', client, key: 'pet', value: PETS[sent.length % PETS.length] ?? PETS[0] };
+    return { do: 'redis', client, command: `SET pet ${PETS[sent.length % PETS.length]}` };
   });
   /** The number of the client that rests, if any. */
   readonly resting: number | undefined = $derived.by(
@@ -54,7 +54,7 @@ export class OwnWrites {
     const isFirstScreen =
       this.scenarios.sourceScenario === FIRST_SCREEN && this.walkthroughs.task === 'free';
     const isWriting = (this.session.shown.clients[0]?.queued ?? 0) > 0;
-    const sends = actions.some((action) => action.do === 'send' || 'key' in action);
+    const sends = actions.some((action) => action.do === 'send' || action.do === 'redis');
     if (!isFirstScreen || !isWriting || !sends) return [];
 
     // Let c1's last write finish first, unless that would skip steps that the visitor has not read.

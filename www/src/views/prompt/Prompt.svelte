@@ -8,29 +8,29 @@ import { onMount, tick, untrack } from 'svelte';
 import { formatDuration } from '../../drawing/format';
 import type { ClientView } from '../../engine/core';
 import { getPage } from '../../state/context';
+import { SEND_BUTTON } from '../../state/lessons/conditions';
 import { commandOf, completions, needsServer, usage } from '../../state/prompt/help';
-import { touch } from '../../ui/phone';
+import { flat, phone, touch } from '../../ui/phone';
 import PromptWait from './PromptWait.svelte';
+import ReadChoices from './ReadChoices.svelte';
 
 interface Props {
   client: ClientView;
-  /** The line that a lesson waits for: the field opens with it. */
-  wanted?: string | undefined;
   isBelowSteps?: boolean;
 }
-let { client, wanted, isBelowSteps = false }: Props = $props();
+let { client, isBelowSteps = false }: Props = $props();
 const page = getPage();
-const { session, prompt, commandLine } = page;
+const { session, prompt, commandLine, lessons } = page;
 const id = $props.id();
 
-const EXAMPLES = [
+const examples = $derived([
   'SET color blue',
   'GET color',
   'INCR visits',
-  'BLPOP jobs 0',
+  ...(commandLine.sendsRequests ? [] : ['BLPOP jobs 0']),
   'RPUSH jobs a b c',
   'HELP',
-];
+]);
 const MAX_COMPLETIONS = 12;
 
 const { text } = $derived(commandLine);
@@ -61,6 +61,12 @@ const isEmpty = $derived(lines.length + ahead.length === 0);
 /** The typed command's entry in the table of Redis commands, for the help text. */
 const row = $derived(commandOf(prompt.commands, text));
 const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
+/** Whether the typed command is a read whose server and path can be chosen. */
+const offersChoices = $derived(commandLine.sendsRequests && row?.reads === true);
+/** Whether the client waits for a reply, and not for an element or a message. */
+const awaitsReply = $derived(
+  terminal?.state?.open?.waitsFor === 'reply' || terminal?.awaitsRequest === true,
+);
 
 const changedAt = $derived(terminal?.state?.changedAt);
 const clientId = $derived(client.id);
@@ -84,8 +90,9 @@ $effect(() => {
 function send(line: string): void {
   hasTyped = true;
   const sender = client.id;
-  page.inputs.run(() => prompt.send(sender, line));
+  const options = offersChoices ? commandLine.readOptions : {};
   commandLine.text = '';
+  page.inputs.run(() => prompt.send(sender, line, options));
   historyOffset = 0;
   if (!touch.current) focusField();
 }
@@ -129,23 +136,28 @@ function onblur({ currentTarget }: FocusEvent & { currentTarget: HTMLElement }):
   });
 }
 
-// A lesson's next goal may want another line, while the prompt stays open.
+// Fill in what each goal of a lesson waits for. A command that was typed before the prompt opened
+// stays until the next goal.
+const wanted = $derived(lessons.requestTo(clientId));
+let keepsDraft = untrack(() => text !== '' && !commandLine.isSuggested);
 $effect(() => {
-  if (wanted) commandLine.text = wanted;
+  const action = wanted;
+  if (!keepsDraft) untrack(() => commandLine.suggest(action));
+  keepsDraft = false;
 });
 onMount(() => {
-  if (!commandLine.hasFocus || wanted) commandLine.text = wanted ?? '';
   if (isBelowSteps) return;
   commandLine.openedFor = client.id;
   // The keyboard of a touch screen would cover the cluster and the examples.
   commandLine.hasFocus ||= !touch.current && !page.finding;
 });
 $effect(() => {
-  if (!commandLine.hasFocus || document.activeElement === field) return;
+  void wanted;
+  const isDone = document.activeElement === field && !commandLine.isLeftOver;
+  if (!commandLine.hasFocus || isDone) return;
   const takeFocus = (): void => {
     field?.focus({ preventScroll: true });
-    // Typing replaces the line of a lesson.
-    if (field && field.value === wanted) field.select();
+    if (commandLine.isLeftOver) field?.select();
   };
   untrack(takeFocus);
   // Take the focus again once the field shows its text, and a closing dialog has restored its own
@@ -176,10 +188,8 @@ $effect(() => {
           <pre class={{ bad: isError }} data-reply>{output}</pre>
         {:else if note !== undefined}
           <p class="soft small" data-note>{note}</p>
-        {:else if waits && isBelowSteps && terminal?.state?.open?.waitsFor === 'reply'}
+        {:else if waits && isBelowSteps && awaitsReply}
           <button class="link small" onclick={() => prompt.skip(client.id)}>Skip to reply</button>
-        {:else if waits && !terminal?.state?.open}
-          <p class="soft small">Waiting for the answer.</p>
         {/if}
         {#if event !== undefined && !isBelowSteps}
           {#if took !== undefined}
@@ -195,18 +205,18 @@ $effect(() => {
         {/if}
       </div>
     {/each}
-    {#if isEmpty && wanted}
+    {#if isEmpty && commandLine.isSuggested}
       <p class="soft small">Send the command below, or type your own.</p>
     {:else if isEmpty && !isBelowSteps}
       <p class="soft small">Type a Redis command, or try one:</p>
       <div class="examples" translate="no">
-        {#each EXAMPLES as example (example)}
+        {#each examples as example (example)}
           <button class="quiet mono" onclick={() => send(example)}>{example}</button>
         {/each}
       </div>
     {/if}
-    {#if terminal && !(isBelowSteps && terminal.state?.open?.waitsFor === 'reply')}
-      <PromptWait {terminal} />
+    {#if terminal && !(isBelowSteps && awaitsReply)}
+      <PromptWait {terminal} {client} />
     {/if}
     {#each ahead as line, place (place)}
       <pre class="soft" data-ahead>{line}</pre>
@@ -217,7 +227,7 @@ $effect(() => {
       {#if !isBelowSteps || !row.runsHere}
         <p><b>{row.runsHere ? `${row.summary}.` : needsServer(row)}</b></p>
       {/if}
-      {#if text !== wanted}
+      {#if !commandLine.isSuggested}
         <code>{usage(row)}</code>
       {/if}
     {:else if names.length > 0}
@@ -230,6 +240,9 @@ $effect(() => {
       <p>Tab completes. Arrow up repeats.</p>
     {/if}
   </div>
+  {#if offersChoices}
+    <div><ReadChoices isBrief={isBelowSteps || phone.current || flat.current} /></div>
+  {/if}
   <form
     onsubmit={(event) => {
       event.preventDefault();
@@ -255,7 +268,14 @@ $effect(() => {
       oninput={onfocus}
       {onblur}
     >
-    <button class="bare" type="submit" aria-label="Send" data-send><CornerDownLeft /></button>
+    <button
+      class={['bare', { solid: lessons.leadsTo(SEND_BUTTON, false) }]}
+      type="submit"
+      aria-label="Send"
+      data-send
+    >
+      <CornerDownLeft />
+    </button>
   </form>
 </div>
 
@@ -263,7 +283,7 @@ $effect(() => {
 .prompt {
   display: grid;
   flex: 1;
-  grid-template: minmax(0, 1fr) minmax(0, auto) auto / minmax(0, 1fr);
+  grid-template: minmax(0, 1fr) minmax(0, auto) / minmax(0, 1fr);
   gap: 8px;
   min-height: 0;
   padding: 4px 20px 20px;

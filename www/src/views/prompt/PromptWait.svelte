@@ -1,14 +1,17 @@
 <script lang="ts">
-import { formatTime } from '../../drawing/format';
 /**
  * The note below a prompt's lines that says what the client waits for, with buttons that end the
  * wait.
  */
+import Play from '@lucide/svelte/icons/play';
+import { formatTime } from '../../drawing/format';
+import type { ClientView } from '../../engine/core';
 import { getPage } from '../../state/context';
+import { PLAY_BUTTON } from '../../state/lessons/conditions';
 import type { Terminal } from '../../state/prompt/terminal.svelte';
 
-let { terminal }: { terminal: Terminal } = $props();
-const { session, prompt } = getPage();
+let { terminal, client }: { terminal: Terminal; client: ClientView } = $props();
+const { session, prompt, lessons } = getPage();
 
 /** The command that was sent and has no reply yet. */
 const open = $derived(terminal.state?.open);
@@ -19,6 +22,14 @@ const obstacle = $derived.by((): string => {
   if (server === undefined) return '';
   if (server.paused) return `n${server.id} is paused.`;
   return server.role === 'leader' || server.leader ? '' : `n${server.id} knows no leader.`;
+});
+/** Why a request is sent again and again, or an empty string. */
+const retryReason = $derived.by((): string => {
+  if (client.attempts < 2) return '';
+  const asked = session.shown.nodes.find(({ id }) => id === client.readsFrom);
+  if (asked === undefined) return session.shown.leader ? '' : 'No server leads.';
+  if (asked.status !== 'up') return `n${asked.id} is down.`;
+  return asked.role === 'leader' || asked.leader ? '' : `n${asked.id} reaches no leader.`;
 });
 </script>
 
@@ -48,6 +59,22 @@ const obstacle = $derived.by((): string => {
     {@render close('Stop waiting')}
     {#if open.waitsFor === 'elementOrTimeout'}
       {@render skip('Skip', 'Goes to the answer, or two minutes ahead')}
+    {/if}
+  </div>
+{:else if terminal.awaitsRequest}
+  <div>
+    <p class="soft small" data-waiting>
+      Waiting for the answer{client.attempts > 1 ? `, attempt ${client.attempts}` : ''}.
+      {retryReason}
+    </p>
+    {#if !session.playback.playing}
+      <button
+        class={lessons.leadsTo(PLAY_BUTTON, true) ? 'solid' : 'quiet'}
+        data-paused
+        onclick={() => session.playback.togglePlay()}
+      >
+        <Play /> {retryReason ? 'Resume run' : 'Play to get the answer'}
+      </button>
     {/if}
   </div>
 {:else if terminal.state?.isSubscribed}

@@ -31,7 +31,7 @@ const client = $derived(
 const offersTour = $derived(tour.canResume && !story.isOpen);
 
 async function write(id: number): Promise<void> {
-  await session.actions.act({ do: 'put', client: id, key: 'color', value: 'blue' });
+  await session.actions.act({ do: 'redis', client: id, command: 'SET color blue' });
   if (!session.playback.playing && !walkthroughs.actionWalkthrough) session.playback.togglePlay();
 }
 </script>

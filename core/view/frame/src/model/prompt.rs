@@ -36,5 +36,7 @@ playground_types! {
         /// Whether it is a blocking command. It blocks only on a connection: a scenario's action
         /// `redis` tries it once and returns that reply.
         pub blocks: bool,
+        /// Whether it only reads, so that a request can choose its server and its read path.
+        pub reads: bool,
     }
 }

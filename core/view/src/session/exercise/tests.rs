@@ -86,6 +86,22 @@ fn an_exercise_allows_a_line_at_the_prompt_by_the_action_that_it_was_in_an_earli
 }
 
 #[test]
+fn an_exercise_that_allows_a_verb_allows_the_command_that_it_sends() {
+    for (allow, line, is_allowed) in [
+        ("put", "set a 1 PX 50", true),
+        ("put", "DEL a", false),
+        ("get", "GET a", true),
+        ("get", "SET a 1", false),
+        ("increment", "INCRBY a 2", true),
+    ] {
+        let tables = TABLES.replace("\"crash\"", &format!("{allow:?}"));
+        let session = open(&format!("{SCENARIO}{tables}"), 1_000);
+        let request = flotilla_sim::Operation::redis(line).asked_by(flotilla_replica::ClientId(1));
+        assert_eq!(!session.forbids(&request), is_allowed, "{allow}: {line}");
+    }
+}
+
+#[test]
 fn a_saved_answer_opens_with_the_students_actions_and_without_the_right_answers() {
     let mut session = open(&format!("{SCENARIO}{TABLES}"), 1_000);
     let mut answered = file(&session);
