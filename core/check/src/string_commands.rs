@@ -16,7 +16,7 @@ mod reply;
 mod tests;
 
 pub(crate) use other_writes::OtherWrites;
-pub(crate) use reply::Reply;
+pub(crate) use reply::{Reply, excerpt};
 
 use bytes::Bytes;
 

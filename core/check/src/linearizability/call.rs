@@ -210,8 +210,10 @@ pub(super) fn classify(operation: &Operation, result: &OperationResult) -> Answe
             Refusal::SessionExpired { .. } | Refusal::AnswerForgotten { .. },
         ) => true,
         OperationResult::Refused(_) => false,
-        _ => match result.reply().filter(|reply| reply.starts_with(b"-")) {
-            Some(error) if Reply::decode(error).is_refusal() => false,
+        _ => match result.reply() {
+            // A server has sent PING in the place of a write whose client had left.
+            Some(reply) if operation.writes() && reply == "+PONG\r\n" => false,
+            Some(error) if error.starts_with(b"-") && Reply::decode(error).is_refusal() => false,
             _ => return AnswerKind::Conclusive,
         },
     };

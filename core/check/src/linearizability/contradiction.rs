@@ -3,7 +3,7 @@
 use super::call::{Call, Footprint, Outcome, Response};
 use super::model::Environment;
 use super::search::{Budget, Calls, Linearization, Search, SearchResult};
-use crate::string_commands::Reply;
+use crate::string_commands::{Reply, excerpt};
 use bytes::Bytes;
 use core::fmt;
 use flotilla_types::SmallSet;
@@ -231,11 +231,12 @@ fn possible(
     call: &Call,
     before: &SmallSet<Linearization>,
 ) -> Option<Vec<(String, SmallSet<String>)>> {
+    let shown = |value: Option<&Bytes>| value.map_or(NOTHING.into(), |value| excerpt(value));
     let keys = Footprint::observed(&call.operation).keys;
     let all = keys.into_iter().map(|key| {
         let contents: Option<SmallSet<String>> = before
             .iter()
-            .map(|order| Some(order.state.value_of(key)?.map_or(NOTHING.into(), lossy)))
+            .map(|order| order.state.value_of(key).map(shown))
             .collect();
         Some((key.to_owned(), contents?))
     });
@@ -243,10 +244,6 @@ fn possible(
 }
 
 const NOTHING: &str = "nothing";
-
-fn lossy(bytes: &Bytes) -> String {
-    String::from_utf8_lossy(bytes).into_owned()
-}
 
 fn pairs(all: &[u64]) -> impl Iterator<Item = Vec<u64>> + '_ {
     let behind = move |at: usize| all[at + 1..].iter().map(move |other| vec![all[at], *other]);

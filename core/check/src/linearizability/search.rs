@@ -78,14 +78,16 @@ pub(super) struct Search<'a> {
 /// The calls that are concurrent with one call.
 struct Concurrent<'a> {
     calls: Vec<&'a Arc<Call>>,
-    /// The known places of their effects, the earliest first, with the numbers of the calls.
+    /// The known places of their effects and of its own, the earliest first, with the numbers of
+    /// the calls.
     placed: Vec<(LogPlace, u64)>,
 }
 
 impl<'a> Concurrent<'a> {
-    fn new(calls: Vec<&'a Arc<Call>>) -> Concurrent<'a> {
-        let with_place = |call: &&Arc<Call>| Some((call.log_place()?, call.number()));
-        let mut placed: Vec<(LogPlace, u64)> = calls.iter().filter_map(with_place).collect();
+    fn new(with: &Call, calls: Vec<&'a Arc<Call>>) -> Concurrent<'a> {
+        let all = calls.iter().map(|call| &***call).chain([with]);
+        let with_place = |call: &Call| Some((call.log_place()?, call.number()));
+        let mut placed: Vec<(LogPlace, u64)> = all.filter_map(with_place).collect();
         placed.sort_unstable();
         Concurrent { calls, placed }
     }
@@ -280,14 +282,14 @@ impl Search<'_> {
     /// The calls that may take effect before this answer: invoked before it and not answered yet.
     fn concurrent_with(&self, order: &Linearization, call: &Call) -> Concurrent<'_> {
         let Some(ended) = call.ended() else {
-            return Concurrent::new(Vec::new());
+            return Concurrent::new(call, Vec::new());
         };
         let earlier = self.calls.range(..ended.number).map(|(_, call)| call);
         let is_open = |other: &&Arc<Call>| {
             let is_unanswered = other.ended().is_none_or(|other| other > ended);
             is_unanswered && !order.done.contains(&other.number())
         };
-        Concurrent::new(earlier.filter(is_open).collect())
+        Concurrent::new(call, earlier.filter(is_open).collect())
     }
 
     /// The linearizations in which `call` takes effect next, before the answer to `until`.

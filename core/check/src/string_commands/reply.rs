@@ -83,13 +83,27 @@ fn first_line(rest: &mut Bytes) -> Option<Bytes> {
     Some(line)
 }
 
+/// Returns a value as a message quotes it: of a long one, both ends and the length.
+pub(crate) fn excerpt(value: &[u8]) -> String {
+    const END: usize = 24;
+    let text = |bytes| String::from_utf8_lossy(bytes);
+    match value.len() {
+        length if length <= 3 * END => text(value).into_owned(),
+        length => {
+            let (first, last) = (text(&value[..END]), text(&value[length - END..]));
+            format!("{first}…{last} ({length} bytes)")
+        }
+    }
+}
+
 impl fmt::Display for Reply {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Reply::Ok => f.write_str("OK"),
             Reply::Nil => f.write_str("nothing"),
             Reply::Integer(number) => number.fmt(f),
-            Reply::Bulk(text) | Reply::Other(text) => String::from_utf8_lossy(text).fmt(f),
+            Reply::Bulk(value) => f.write_str(&excerpt(value)),
+            Reply::Other(line) => String::from_utf8_lossy(line).fmt(f),
             Reply::List(items) => {
                 let items = Vec::from_iter(items.iter().map(Reply::to_string));
                 f.write_str(&items.join(", "))

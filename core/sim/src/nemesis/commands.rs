@@ -7,6 +7,7 @@ use crate::world::World;
 use flotilla_cache::FOUNDED;
 use flotilla_redis::{Command, Family, Flag, Run, commands_at, join_line, random_word};
 use flotilla_types::{Level, Rng};
+use std::sync::LazyLock;
 
 /// The time between two requests of a run with commands, in microseconds.
 pub(super) const GAP: u64 = 25_000;
@@ -62,7 +63,8 @@ fn is_type(family: Family) -> bool {
 fn row(level: Level, rng: &mut Rng) -> &'static Command {
     // A level's few additions would seldom come up among all rows, so a tenth of the draws take
     // only rows that the first command table lacks.
-    let is_new = |row: &&Command| commands_at(FOUNDED).all(|old| !core::ptr::eq(old, *row));
+    static FIRST_TABLE: LazyLock<Vec<&Command>> = LazyLock::new(|| commands_at(FOUNDED).collect());
+    let is_new = |row: &&Command| FIRST_TABLE.iter().all(|old| !core::ptr::eq(*old, *row));
     let only_new = rng.chance(100_000);
     let adds = !only_new && rng.chance(330_000);
     let is_drawn = |row: &&Command| {
@@ -73,9 +75,9 @@ fn row(level: Level, rng: &mut Rng) -> &'static Command {
         }
     };
     let rows = commands_at(level)
-        .filter(|row| !only_new || is_new(row))
-        .filter(|row| matches!(row.run, Run::Read(_) | Run::Write(_)) && row.name != "flushall");
-    pick(rng, &Vec::from_iter(rows.filter(is_drawn))).expect("the table has such commands")
+        .filter(|row| matches!(row.run, Run::Read(_) | Run::Write(_)) && row.name != "flushall")
+        .filter(|row| is_drawn(row) && (!only_new || is_new(row)));
+    pick(rng, &Vec::from_iter(rows)).expect("the table has such commands")
 }
 
 /// Draws a key. Each collection type has two, which its commands use nine times in ten. Otherwise

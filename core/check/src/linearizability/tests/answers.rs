@@ -251,6 +251,16 @@ fn abandoned_reads_and_refused_writes_are_not_applied() {
     assert_eq!(last_status(&script), OperationStatus::NotApplied);
 }
 
+#[test]
+fn a_withdrawn_write_is_not_applied() {
+    let mut script = Script::default();
+    for write in [put("k", "1"), batch(vec![put("k", "2"), put("m", "2")])] {
+        assert_eq!(script.run(write, replied("+PONG", 1)), None);
+        assert_eq!(last_status(&script), OperationStatus::NotApplied);
+    }
+    assert!(script.run(get("k"), found("1")).is_some());
+}
+
 /// An answer depended on the write before it turned out to have no effect.
 #[test]
 fn a_call_without_effect_loses_its_linearization_point() {

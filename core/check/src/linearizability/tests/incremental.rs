@@ -6,7 +6,9 @@ use super::{
     get, integer, list, listed, put, read, redis, replied, written,
 };
 use crate::OperationStatus;
+use flotilla_cache::{Apply, Sequence, SessionId};
 use flotilla_sim::{Answered, ReadPath};
+use flotilla_types::Index;
 use std::sync::Arc;
 
 fn names(letter: char, count: usize) -> Vec<&'static str> {
@@ -220,4 +222,36 @@ fn a_read_at_an_index_sees_the_writes_up_to_it() {
 
     assert!(at(3, None) && at(4, Some("1")) && at(5, Some("1")) && at(6, Some("2")));
     assert!(!at(4, None) && !at(3, Some("1")) && !at(6, Some("1")) && !at(5, Some("2")));
+}
+
+/// A read outside the log sees an entry with several writes whole, or not at all.
+#[test]
+fn a_read_at_an_index_follows_all_writes_of_that_entry() {
+    let finds = |value| {
+        let mut script = Script::default();
+        script.history.follow_servers();
+        script.begin("read", by_path("GET n", ReadPath::Lease));
+        script.begin("first", add("n", 1));
+        script.begin("second", add("n", 1));
+
+        // The script gives each call a client of its own.
+        let part = flotilla_cache::Operation::from(&add("n", 1));
+        let ping = flotilla_cache::Operation::from(&redis("PING"));
+        let series = [[part.clone(), ping.clone()], [ping, part]];
+        for (client, parts) in (2..).zip(series) {
+            let apply = Apply {
+                session: SessionId(client.into()),
+                sequence: Sequence(1),
+                acknowledged: Sequence(1),
+                operation: flotilla_cache::Operation::Series(parts.into()),
+            };
+            script.history.on_sent(ClientId(client), None, &apply);
+            script.history.on_applied(Index(4), &apply);
+        }
+
+        assert_eq!(script.end("first", integer(1, 4)), None);
+        assert_eq!(script.end("second", integer(2, 4)), None);
+        script.end("read", read(Some(value), 4)).is_none()
+    };
+    assert!(finds("2") && !finds("1"));
 }

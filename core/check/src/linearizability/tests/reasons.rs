@@ -36,6 +36,17 @@ fn an_explanation_lists_the_possible_values() {
     );
 }
 
+#[test]
+fn an_explanation_quotes_the_ends_of_a_long_value() {
+    let long = format!("<{}>", "x".repeat(4000));
+    let seen = why(&mut Script::default(), get("k"), found(&long));
+    let x = "x".repeat(23);
+    assert!(
+        seen.ends_with(&format!("found <{x}…{x}> (4002 bytes).")),
+        "{seen}"
+    );
+}
+
 /// The value fits, but the log index in the answer is impossible.
 #[test]
 fn an_explanation_names_a_contradicting_index() {
