@@ -94,6 +94,28 @@ fn a_pipelined_command_is_followed_however_it_is_quoted() {
 }
 
 #[test]
+fn a_command_gets_the_steps_of_its_verb_also_beside_a_connection() {
+    for (verb, command) in [
+        ("'put', key = 'pet', value = 'cat'", "'set pet cat'"),
+        ("'increment', key = 'visits'", "'INCR visits'"),
+        (
+            "'get', key = 'color', node = 2, path = 'stale'",
+            "'GET color', node = 2, path = 'stale'",
+        ),
+    ] {
+        for client in [1, 2] {
+            let steps = |action: &str| {
+                let action = format!("{action}, client = {client}");
+                titles(&idle().act(&action).steps().steps)
+            };
+            let of_command = steps(&format!("'redis', command = {command}"));
+            assert!(of_command.contains("You get the answer"), "{of_command}");
+            assert_eq!(of_command, steps(verb));
+        }
+    }
+}
+
+#[test]
 fn a_change_of_the_voters_is_about_all_of_them() {
     let steps = idle().act("'add_server'").steps().steps;
 

@@ -131,8 +131,7 @@ fn preview(keys: &[Bytes]) -> String {
     format!(" ({}{more})", shown.join(", "))
 }
 
-/// Formats a reply. The answer to a typed operation, as in the recordings of early releases, is
-/// formatted as Redis would reply, where that says enough.
+/// Formats an answer in a word or two, as Redis would reply where that says enough.
 pub(crate) fn told_answer(answer: &Answer) -> (String, Tone) {
     let text = match answer {
         Answer::Reply(reply) => return told_reply(reply),
@@ -140,9 +139,6 @@ pub(crate) fn told_answer(answer: &Answer) -> (String, Tone) {
             return ("not written".into(), Tone::Warn);
         }
         Answer::Written { .. } | Answer::Batch(_) | Answer::Configured => "OK".into(),
-        Answer::Counted { value, .. } => value.to_string(),
-        Answer::Appended { bytes, .. } => bytes.to_string(),
-        Answer::Deleted { existed } | Answer::Touched { existed } => u8::from(*existed).to_string(),
         Answer::Series(all) if all.len() == 1 => return told_answer(&all[0]),
         other => answer_text(other),
     };
@@ -190,22 +186,15 @@ pub(crate) fn answer_text(answer: &Answer) -> String {
         Answer::SessionKept => "the session stays open".into(),
         Answer::SessionClosed => "the session is closed".into(),
         Answer::Written { version } => format!("OK, written as entry {version}"),
-        Answer::Deleted { existed: true } => "deleted".into(),
-        Answer::Deleted { existed: false } | Answer::Touched { existed: false } => {
-            "no such key".into()
-        }
-        Answer::Touched { existed: true } => "expiry set".into(),
         Answer::Found(found) => found_text(found),
         Answer::NotSwapped { current: None } => "not written: the key doesn't exist".into(),
         Answer::NotSwapped {
             current: Some(version),
         } => format!("not written: its version is {version}"),
-        Answer::Counted { value, version } => {
-            format!("{value}, written as entry {version}")
-        }
-        Answer::Appended { bytes, version } => {
-            format!("{bytes} bytes, written as entry {version}")
-        }
+        // Only the recordings of early releases have these. They are shown as Redis would reply.
+        Answer::Counted { value, .. } => value.to_string(),
+        Answer::Appended { bytes, .. } => bytes.to_string(),
+        Answer::Deleted { existed } | Answer::Touched { existed } => u8::from(*existed).to_string(),
         Answer::Batch(answers) => match answers.len() {
             1 => "1 request done".into(),
             several => format!("{several} requests done together"),

@@ -166,10 +166,9 @@ pub fn message_detail(world: &World, sent: &InFlight, kind: MessageKind) -> Mess
 
 fn outcome(outcome: &Outcome) -> String {
     match outcome {
-        // These answers name their entry themselves.
+        // This answer names its entry itself.
         Outcome::Applied {
-            answer:
-                answer @ (Answer::Written { .. } | Answer::Counted { .. } | Answer::Appended { .. }),
+            answer: answer @ Answer::Written { .. },
             ..
         } => answer_text(answer),
         Outcome::Applied { index, answer } => {

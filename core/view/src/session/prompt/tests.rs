@@ -1,5 +1,6 @@
 use super::command_words;
 use crate::{Session, Stops};
+use flotilla_frame::model::Facts;
 use flotilla_replica::ClientId;
 use flotilla_sim::{Action, Operation, ReadPath, Scenario};
 use flotilla_types::{Duration, HEADER, Instant, NodeId, with_header};
@@ -22,12 +23,7 @@ fn start(scenario: &str) -> Session {
 }
 
 fn redis(command: &str) -> Operation {
-    Operation::Redis {
-        command: command.into(),
-        database: 0,
-        node: None,
-        path: ReadPath::default(),
-    }
+    Operation::redis(command)
 }
 
 fn later(session: &Session, millis: u64) -> Instant {
@@ -136,6 +132,61 @@ fn the_prompt_is_that_of_the_moment_and_the_branch_shown() {
     }
     session.run_until(later(&session, 1_000), u64::MAX);
     assert_eq!(replies(&session), [""]);
+}
+
+#[test]
+fn a_command_does_not_get_the_reply_to_an_equal_verb() {
+    let mut session = start(SCENARIO);
+    let key = "a".into();
+    let verb = Operation::Increment { key, add: 1 }.asked_by(ClientId(1));
+    session.act(verb).expect("possible");
+    session.run_until(later(&session, 1), u64::MAX);
+
+    assert_eq!(send(&mut session, 1, redis("INCR a")), ":2");
+}
+
+#[test]
+fn a_client_with_a_pool_gets_its_reply_however_the_command_is_spelled() {
+    let mut session = start(&format!("{SCENARIO}connections = 2"));
+    assert_eq!(send(&mut session, 1, redis("set  a 'b'")), "+OK");
+    assert_eq!(send(&mut session, 1, redis("get a")), "$1 b");
+    assert_eq!(session.connections().prompts[0].server, Some(1));
+}
+
+#[test]
+fn lessons_learn_what_a_command_has_done() {
+    let mut session = start(SCENARIO);
+    let found = |value: Option<&str>| {
+        let value = value.map(String::from);
+        Some(Facts::Found { value })
+    };
+    for (command, facts) in [
+        ("GET a", found(None)),
+        ("set a red", Some(Facts::Written { version: 3 })),
+        ("SET a blue NX", None),
+        ("INCR a", None),
+        ("MGET b a", found(Some("red"))),
+        ("DECRBY b 2", Some(Facts::Counted { value: -2 })),
+    ] {
+        send(&mut session, 1, redis(command));
+        let events = session.frame().events.into_iter();
+        let answers = events.filter(|event| event.kind == "answered");
+        let answer = answers.max_by_key(|event| event.id).expect("it is told");
+        assert_eq!(answer.facts, facts, "{command}");
+    }
+}
+
+#[test]
+fn a_mistyped_command_is_refused_with_the_error_of_redis() {
+    for (command, error) in [
+        ("SETT a 1", "ERR unknown command 'SETT'"),
+        ("SET a", "ERR wrong number of arguments for 'set' command"),
+        ("SET a \"1", "quotes are closed"),
+    ] {
+        let action = redis(command).asked_by(ClientId(1));
+        let refused = start(SCENARIO).act(action).expect_err("it is wrong");
+        assert!(refused.to_string().contains(error), "{refused}");
+    }
 }
 
 #[test]

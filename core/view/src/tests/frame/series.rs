@@ -102,6 +102,22 @@ fn a_command_on_a_connection_counts_as_waiting_unless_it_blocks_on_purpose() {
     assert_eq!(wait_after("BLPOP jobs 0"), Some(0.0));
 }
 
+#[test]
+fn a_direct_command_counts_as_waiting_although_its_client_has_a_connection() {
+    let actions =
+        "actions = [{ at = '800ms', do = 'send', client = 1, node = 1, lines = ['PING'] },
+        { at = '900ms', do = 'crash', node = 2 }, { at = '900ms', do = 'crash', node = 3 },
+        { at = '1s', do = 'redis', client = 1, command = 'SET a 1' }]";
+    let (settings, _) = SCENARIO.split_once("actions").expect("it has some");
+    let mut session = Session::parse(&format!("{settings}{actions}")).expect("well-formed");
+    session.run_until(Instant(2_000_000), u64::MAX);
+
+    assert_eq!(
+        chart(&session.series(), "wait")[0].last(),
+        Some(&Some(1_000.0))
+    );
+}
+
 fn chart<'s>(series: &'s SeriesView, id: &str) -> &'s [Vec<Option<f64>>] {
     let found = series.charts.iter().find(|chart| chart.id == id);
     &found.expect("there is such a chart").servers
