@@ -60,6 +60,7 @@ fn a_scenario_has_the_same_result_with_any_number_of_threads_and_a_link() {
         Time to catch up: A 38 ms, B 25 ms. No clear difference
         Usual time of a write: A 37 ms, B 36 ms. No clear difference
         Hit rate: A 100%, B 100%. The same
+        Outdated reads: A 0, B 0. The same
         Failed checks: A 0, B 0. The same
         Data in the cache: A 9 bytes, B 9 bytes. The same
         99th percentile: A 519 ms, B 1.2 s. B is longer for 20 of 20 seeds
@@ -116,6 +117,7 @@ fn an_incident_stands_beside_its_simulation() {
         Elections: Real 1, A 1, B 1. The same
         Usual time of a read: Real 2.1 ms, A 1.5 ms, B 1.5 ms. No clear difference
         Hit rate: A 92%, B 92%. The same
+        Outdated reads: A 0, B 0. The same
         Data in the cache: A 104 bytes, B 132 bytes. B has more for 20 of 20 seeds
         99th percentile: Real 106 ms, A 116 ms, B 2.6 s. B is longer for 20 of 20 seeds
 
