@@ -2,6 +2,7 @@
 
 use crate::string_commands::{KeyCommand, Reply, StringCommand};
 use flotilla_cache::{Answer, Description, Found, Refusal};
+use flotilla_redis::{Command, Run};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, OperationResult};
 use flotilla_types::{Instant, SmallSet};
@@ -210,6 +211,7 @@ pub(super) fn classify(operation: &Operation, result: &OperationResult) -> Answe
             Refusal::SessionExpired { .. } | Refusal::AnswerForgotten { .. },
         ) => true,
         OperationResult::Refused(_) => false,
+        _ if is_withdrawn(operation, result) => false,
         _ => match result.reply().filter(|reply| reply.starts_with(b"-")) {
             Some(error) if Reply::decode(error).is_refusal() => false,
             _ => return AnswerKind::Conclusive,
@@ -220,6 +222,17 @@ pub(super) fn classify(operation: &Operation, result: &OperationResult) -> Answe
     } else {
         AnswerKind::NotApplied
     }
+}
+
+/// Tells whether a server has withdrawn a write whose client has left. It then repeats its request
+/// with `PING` in the write's place, and passes that reply to nobody.
+fn is_withdrawn(operation: &Operation, result: &OperationResult) -> bool {
+    let is_pong = result
+        .reply()
+        .is_some_and(|reply| reply[..] == *b"+PONG\r\n");
+    // A script may reply anything.
+    let is_script = |row: &Command| matches!(row.run, Run::Script(_));
+    is_pong && operation.writes() && !operation.redis_command().is_some_and(is_script)
 }
 
 /// The keys that an operation uses, as far as the search knows its meaning: single keys and
