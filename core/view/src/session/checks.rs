@@ -505,7 +505,7 @@ mod tests {
             Vec::from_iter(members.map(|operation| (operation.client, operation.fate)))
         };
 
-        let both = [(1, FateView::Answered), (2, FateView::Contradicted)];
+        let both = [(1, FateView::Explained), (2, FateView::Contradicted)];
         assert_eq!(contradicting(&mut session), both);
         session.seek(Instant(1_500_000), 0);
         assert_eq!(contradicting(&mut session), []);

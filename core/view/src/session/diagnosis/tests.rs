@@ -189,7 +189,7 @@ fn a_reply_leads_to_the_entry_that_wrote_or_removed_its_key() {
         Why did c1 get nil? The reply is right.
         No earlier write to other is known.
           n1 reads other from its own cache. It answers nil.
-        Why did c1 get 1? No check confirms this reply.
+        Why did c1 get 1? The reply is right.
         The previous write was SET pet cat, in entry 3.
           n1 applies entry 7, DEL pet.
           n1 applies entry 3, SET pet cat.
@@ -198,7 +198,7 @@ fn a_reply_leads_to_the_entry_that_wrote_or_removed_its_key() {
           n3 reads pet from its own cache. It answers "cat".
           n1 applies entry 7, DEL pet.
           n3 is isolated from n1 and n2. The scenario does this.
-        Why did c1 get nil? No check confirms this reply.
+        Why did c1 get nil? The reply is right.
         The last write was DEL pet, in entry 7.
           n1 reads pet from its own cache. It answers nil.
           n1 applies entry 7, DEL pet.

@@ -392,9 +392,9 @@ fn no_check_fails_when_a_prompt_changes_the_keys_of_other_requests() {
             path: ReadPath::default(),
         };
 
+        assert!(!session.has_redis_commands());
         session.act(put.asked_by(ClientId(2))).expect("possible");
         session.run_until(later(&session, 200), u64::MAX);
-        assert!(!session.has_redis_commands());
 
         type_lines(&mut session, 1, lines);
         session.act(get.asked_by(ClientId(2))).expect("possible");

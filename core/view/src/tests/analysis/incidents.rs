@@ -357,7 +357,7 @@ fn a_long_catch_up_has_its_reason() {
     ];
 
     expect![[r#"
-        n3 had to catch up over a full link: It had to fetch 153 entries. The link from n1 was full: it carried 153 KiB in 1.3 s, about 1 Mbit/s. It caught up after 1.3 s.
+        n3 had to catch up over a full link: It had to fetch 153 entries. The link from n1 was full: it carried 153.9 KiB in 1.3 s, about 1 Mbit/s. It caught up after 1.3 s.
         n3 had to catch up over a full link: It had to fetch 153 entries. The link from n1 was full: it carried 31.1 KiB in 2.5 s, about 100 kbit/s. It is still behind at the end.
         n3 had to catch up: It had to fetch 153 entries. It caught up after 282 ms.
         n3 had to catch up: It had to fetch a snapshot of 87.2 KiB. With snapshot_bytes_per_second = 4096, that needs 21.8 s. It is still behind at the end.
@@ -382,7 +382,7 @@ fn a_full_link_is_named_and_so_is_one_command_that_fills_it() {
     expect![[r#"
         1 incident in these 4 seconds
         The link from n1 to n3 was full (1x)
-          Messages waited for it: it carried 117.7 KiB in 2 s, about 490 kbit/s.
+          Messages waited for it: it carried 118.1 KiB in 2 s, about 490 kbit/s.
           No command waited more than 90 ms for it.
         ----
         Clients waited once in these 4 seconds

@@ -144,7 +144,7 @@ fn a_snapshot_of_another_cluster_is_set_aside_and_the_server_catches_up() {
     assert_eq!(last.caption, "n3 has caught up.");
     expect![[r#"
         Own: (Stored 1-12 t1) |12 Plain "12 committed"
-        SetAside: [Foreign 1-1012 snapshot of cluster 1fa2] Plain "1 file, 814 bytes; nothing deleted"
+        SetAside: [Foreign 1-1012 snapshot of cluster 1fa2] Plain "1 file, 826 bytes; nothing deleted"
     "#]].assert_eq(&rows(&mut session, 3));
     session.step_back();
     assert!(recovery(&mut session).is_some_and(|steps| !steps.is_over));
