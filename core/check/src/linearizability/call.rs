@@ -225,7 +225,7 @@ pub(super) fn classify(operation: &Operation, result: &OperationResult) -> Answe
 }
 
 /// Tells whether a server has withdrawn a write whose client has left. It then repeats its request
-/// with `PING` in the write's place, and passes that reply to nobody.
+/// with `PING` in the write's place.
 fn is_withdrawn(operation: &Operation, result: &OperationResult) -> bool {
     let is_pong = result
         .reply()
