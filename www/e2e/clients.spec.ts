@@ -100,7 +100,7 @@ test('a bar reaches from a request to its answer, and a click goes there', async
   const write = bars(page).first();
   await write.hover();
   await expect(page.locator('.tip')).toHaveText(
-    /^c1 asked at 1\.\d+ s: SET k7 v7\. Answered after [\d.]+ ms: OK, written as entry \d+\. This answer fits the order found\.$/,
+    /^c1 asked at 1\.\d+ s: SET k7 v7\. Answered after [\d.]+ ms: OK\. This answer fits the order found\.$/,
   );
   await write.click();
   await expect.poll(() => time(page)).toBeLessThan(2_000_000);

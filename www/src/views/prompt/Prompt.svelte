@@ -63,6 +63,7 @@ const row = $derived(commandOf(prompt.commands, text));
 const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
 /** Whether the typed command is a read whose server and path can be chosen. */
 const offersChoices = $derived(commandLine.sendsRequests && row?.reads === true);
+const hasRoomForSummary = $derived(!isBelowSteps && !(offersChoices && phone.current));
 /** Whether the client waits for a reply, and not for an element or a message. */
 const awaitsReply = $derived(
   terminal?.state?.open?.waitsFor === 'reply' || terminal?.awaitsRequest === true,
@@ -224,7 +225,7 @@ $effect(() => {
   </div>
   <div class="help soft small" {id} data-help>
     {#if row}
-      {#if !isBelowSteps || !row.runsHere}
+      {#if hasRoomForSummary || !row.runsHere}
         <p><b>{row.runsHere ? `${row.summary}.` : needsServer(row)}</b></p>
       {/if}
       {#if !commandLine.isSuggested}
