@@ -483,22 +483,26 @@ impl Action {
     /// Returns the key and the value, if this action is one plain `SET`.
     #[must_use]
     pub fn as_set(&self) -> Option<(String, String)> {
-        match self {
-            Action::Ask {
-                operation: Operation::Put { key, value, .. },
-                ..
-            } => Some((key.clone(), value.clone())),
-            Action::Send { lines, .. } => {
-                let words = flotilla_redis::split_line(lines.last()?.as_bytes())?;
-                let [name, key, value] = &words[..] else {
-                    return None;
-                };
-                let text = |word: &[u8]| String::from_utf8(word.into()).ok();
-                let is_set = name.eq_ignore_ascii_case(b"SET");
-                is_set.then_some((text(key)?, text(value)?))
-            }
-            _ => None,
-        }
+        let words = match self {
+            Action::Ask { operation, .. } => match operation {
+                Operation::Put { key, value, .. } => return Some((key.clone(), value.clone())),
+                Operation::Redis {
+                    command,
+                    database: 0,
+                    ..
+                } => command.words().to_vec(),
+                _ => return None,
+            },
+            Action::Send { lines, .. } => flotilla_redis::split_line(lines.last()?.as_bytes())?,
+            _ => return None,
+        };
+
+        let [name, key, value] = &words[..] else {
+            return None;
+        };
+        let text = |word: &[u8]| String::from_utf8(word.into()).ok();
+        let is_set = name.eq_ignore_ascii_case(b"SET");
+        is_set.then_some((text(key)?, text(value)?))
     }
 
     /// Returns the client, if this is an action on its Redis connections.
