@@ -2,7 +2,6 @@
 
 use crate::string_commands::{KeyCommand, Reply, StringCommand};
 use flotilla_cache::{Answer, Description, Found, Refusal};
-use flotilla_redis::{Command, Run};
 use flotilla_replica::ClientId;
 use flotilla_sim::{Answered, Operation, OperationResult};
 use flotilla_types::{Instant, SmallSet};
@@ -211,9 +210,10 @@ pub(super) fn classify(operation: &Operation, result: &OperationResult) -> Answe
             Refusal::SessionExpired { .. } | Refusal::AnswerForgotten { .. },
         ) => true,
         OperationResult::Refused(_) => false,
-        _ if is_withdrawn(operation, result) => false,
-        _ => match result.reply().filter(|reply| reply.starts_with(b"-")) {
-            Some(error) if Reply::decode(error).is_refusal() => false,
+        _ => match result.reply() {
+            // A server has sent PING in the place of a write whose client had left.
+            Some(reply) if operation.writes() && reply == "+PONG\r\n" => false,
+            Some(error) if error.starts_with(b"-") && Reply::decode(error).is_refusal() => false,
             _ => return AnswerKind::Conclusive,
         },
     };
@@ -222,17 +222,6 @@ pub(super) fn classify(operation: &Operation, result: &OperationResult) -> Answe
     } else {
         AnswerKind::NotApplied
     }
-}
-
-/// Tells whether a server has withdrawn a write whose client has left. It then repeats its request
-/// with `PING` in the write's place.
-fn is_withdrawn(operation: &Operation, result: &OperationResult) -> bool {
-    let is_pong = result
-        .reply()
-        .is_some_and(|reply| reply[..] == *b"+PONG\r\n");
-    // A script may reply anything.
-    let is_script = |row: &Command| matches!(row.run, Run::Script(_));
-    is_pong && operation.writes() && !operation.redis_command().is_some_and(is_script)
 }
 
 /// The keys that an operation uses, as far as the search knows its meaning: single keys and

@@ -237,10 +237,9 @@ impl Search<'_> {
         until: &Call,
         concurrent: &Concurrent<'_>,
     ) -> Option<Linearization> {
-        // A read sees its whole entry, so it can't precede `until` if that is a later part of it.
-        let fits_current_index = call.log_place().is_none_or(|place| {
-            place == LogPlace::after_entry(order.newest.index) && !is_late(until, place)
-        });
+        let fits_current_index = call
+            .log_place()
+            .is_none_or(|place| place == LogPlace::after_entry(order.newest.index));
         if !fits_current_index || call.ended().is_none() || call.writes() {
             return None;
         }
