@@ -121,7 +121,7 @@ pub fn run(args: &MutantsArgs) -> Result<bool> {
 /// Lists the modes that have faults, all of which a correct cluster survives.
 fn survivable_modes() -> Vec<RunMode> {
     let modes = RunMode::ALL.iter().copied();
-    Vec::from_iter(modes.filter(|mode| mode.is_survivable() && *mode != RunMode::Calm))
+    Vec::from_iter(modes.filter(|mode| mode.is_survivable() && mode.has_faults()))
 }
 
 /// Returns the first seeds of the newest level, each in these modes.

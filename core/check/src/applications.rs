@@ -89,8 +89,15 @@ fn named(name: &'static str, judged: CheckResult) -> Result<(), (&'static str, S
 }
 
 /// Returns until when a server's timers may be wrong, if this step has set its clock, or if that
-/// drifts by more than `ppm`. After a jump back, they stand still for as long.
-fn timers_wrong_until(world: &World, step: &Step, server: NodeId, ppm: u64) -> Option<Instant> {
+/// drifts by more than `ppm`. After a jump back, they stand still for as long. That time adds to
+/// what is left of an `earlier` result.
+fn timers_wrong_until(
+    world: &World,
+    step: &Step,
+    server: NodeId,
+    ppm: u64,
+    earlier: Option<Instant>,
+) -> Option<Instant> {
     let set_back = step.events.iter().find_map(|event| match event.kind {
         SimEventKind::ClockSet { from, to } if event.place == Place::Node(server) => {
             Some(from.since(to))
@@ -99,7 +106,7 @@ fn timers_wrong_until(world: &World, step: &Step, server: NodeId, ppm: u64) -> O
     });
     let drifts = world.node(server).clock().drift_ppm().unsigned_abs() > ppm;
     let lasts = set_back.or(drifts.then_some(Duration::ZERO))?;
-    Some(step.time + lasts)
+    Some(step.time.max(earlier.unwrap_or_default()) + lasts)
 }
 
 /// Whether all faults are undone, no server is in a long step, and the client's server is a member.
@@ -120,8 +127,8 @@ impl Applications {
     pub(super) fn of(mode: Option<RunMode>) -> Option<Applications> {
         let mode = mode.filter(|mode| mode.runs_applications())?;
         Some(Applications {
-            is_faultless: mode == RunMode::ShippedCalm,
-            is_calm: mode == RunMode::ShippedCalm,
+            is_faultless: !mode.has_faults(),
+            is_calm: !mode.has_faults(),
             ..Applications::default()
         })
     }
@@ -135,7 +142,7 @@ impl Applications {
         self.is_calm &= !self.timeouts.has_seen_long_step();
 
         for server in world.nodes().iter().map(Node::id) {
-            if timers_wrong_until(world, step, server, MAX_DRIFT_PPM).is_none() {
+            if timers_wrong_until(world, step, server, MAX_DRIFT_PPM, None).is_none() {
                 continue;
             }
             let clients = world.clients().iter().map(Client::id);

@@ -8,7 +8,7 @@
 //! of [judged time](crate::liveness_coverage) is one.
 
 use crate::{Check, slow_invariants};
-use flotilla_sim::RunMode;
+use flotilla_sim::{Checks, FaultKind, RunMode};
 use flotilla_types::SmallMap;
 
 /// The number of comparisons of each check, by its name.
@@ -54,41 +54,41 @@ pub fn check_names() -> impl Iterator<Item = &'static str> {
 #[must_use]
 pub fn applies(name: &str, mode: RunMode) -> bool {
     use RunMode as M;
-    let has_faults = !matches!(mode, M::Calm | M::ShippedCalm);
+    let checks = mode.checks();
     let faults_last = mode.has_lasting_faults();
-    let has_brief_faults = has_faults && !faults_last;
-    let crashes_often = has_brief_faults && !matches!(mode, M::FlakyNetwork | M::ClocksBeyond);
-    let has_load = matches!(mode, M::Overload | M::HalfBroken);
+    let has_brief_faults = mode.has_faults() && !faults_last;
+    let has_load = mode.runs_applications() && faults_last;
+    let is_shipped = !mode.has_workloads() && !faults_last;
     // These runs write too little to fill a real server's log.
     let takes_snapshots = !matches!(mode, M::Throttled | M::Orders | M::Safeguards);
 
     match name {
         // These don't hold beyond the fault model.
         "Progress" | "Promises" => mode.is_survivable(),
-        "Leases" | "Messages" => mode != M::ClocksBeyond,
+        "Leases" | "Messages" => checks != Checks::WithoutLeases,
         // Neither does this one, which also passes over the replies to Redis commands.
-        "Reads" => mode.is_survivable() && !mode.is_shipped() && !has_load,
+        "Reads" => mode.is_survivable() && mode.has_workloads(),
 
         // These need a second leader, or a deposed one whose entries are replaced.
-        "Leader Completeness" => has_faults,
+        "Leader Completeness" => mode.has_faults(),
         "Leader Append-Only" => has_brief_faults,
         // These need a restart, and the last one is also content with new members or a snapshot.
         "Acknowledged survives" | "Applied is committed" => {
-            crashes_often || matches!(mode, M::Throttled | M::Orders)
+            mode.injects(FaultKind::Crash) || matches!(mode, M::Throttled | M::Orders)
         }
         "Members follow the log" => has_brief_faults || matches!(mode, M::SlowLinks | M::Orders),
         // This needs a server that loses its data and catches up. Few runs of `swarm` have one.
         "Returns" => {
-            let wipes = crashes_often && !matches!(mode, M::ClockTrouble | M::Swarm);
-            wipes || mode == M::SlowLinks
+            let wipes = mode.injects(FaultKind::Wipe) && mode != M::Swarm;
+            wipes || matches!(mode, M::SlowLinks | M::OneBadDisk)
         }
         "Restart" | "Snapshots" => takes_snapshots,
 
         // These need memory for each entry, and so run only where disks forget.
         "Commits the sender's" | "Keeps committed" | "Known entries" | "Stored before OK" => {
-            matches!(mode, M::DisksBeyond | M::Swarm | M::OneBadDisk)
+            !matches!(checks, Checks::All | Checks::WithoutLeases)
         }
-        "Histories" => mode == M::DisksBeyond,
+        "Histories" => checks == Checks::WithoutDurability,
 
         // Brief faults come so often that no progress is due until they end.
         "Bounded work" | "Catch-up" | "Elections" | "Service" | "Stored commit" => faults_last,
@@ -109,10 +109,10 @@ pub fn applies(name: &str, mode: RunMode) -> bool {
         }
         "Replies" | "Timeouts" => mode.runs_applications(),
         // Each of these needs one application. `swarm` draws it too, but for few of its runs.
-        "Appends" => mode.is_shipped() || has_load,
+        "Appends" => is_shipped || has_load,
         "Departures" | "Dialogues" | "Discovery" | "Groups" | "Jobs" | "Local caches" | "Locks"
         | "Notifications" | "Numbered messages" | "Scans" | "Sleeping" | "Total" | "Watch" => {
-            mode.is_shipped()
+            is_shipped
         }
         // Faults may delay any client.
         "Overtaken" | "Shares" => mode == M::ShippedCalm,

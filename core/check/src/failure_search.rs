@@ -5,8 +5,10 @@
 //! Start with `verdict.rs` (what counts as a failure) and `coverage.rs` (the situations that runs
 //! came across), then read `run.rs`, `shrink.rs` and `impact.rs`. `mode_checks.rs` adds the
 //! invariants of the modules `slow_invariants`, `liveness` and `applications` to those of the
-//! [`Checker`](crate::Checker). `named_checks.rs` repeats one of them in the scenario of a failure.
+//! [`Checker`](crate::Checker). `named_checks.rs` repeats one of them in the scenario of a failure,
+//! and `bad_disks.rs` says when old disks suspend them.
 
+mod bad_disks;
 mod coverage;
 pub(crate) mod impact;
 #[cfg(test)]

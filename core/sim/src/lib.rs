@@ -45,7 +45,7 @@ pub use expect::derive_expectations::observed_expectations;
 pub use expect::{Expectation, check_expect, expectations};
 pub use model_service::{ModelService, ServiceConfig, ServiceMode};
 pub use nemesis::{
-    Endurance, FaultKind, FaultyRun, IDLE_WITHIN, RuleRun, RunMode, all_faults_undone,
+    Checks, Endurance, FaultKind, FaultyRun, IDLE_WITHIN, RuleRun, RunMode, all_faults_undone,
 };
 pub use network::latency::Latency;
 pub use network::message_kind::MessageKind;

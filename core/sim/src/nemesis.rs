@@ -9,36 +9,37 @@
 //! of faults explores each more deeply than a run with all of them (Groce et al., "Swarm testing",
 //! ISSTA 2012).
 //!
-//! Start with `mode.rs` (the faults of each mode) and `cluster.rs` (what is drawn before the run),
-//! then read this file. `requests.rs` and `commands.rs` draw extra requests, `operators.rs` what
-//! operators do, `own_settings.rs` the settings of single servers, `production.rs` the runs of real
-//! servers and their clients, and `swarm.rs` runs that combine all of these. `episodes.rs` draws
-//! the runs whose faults last, `bad_disk.rs` stages disks that forget, and `endurance.rs` is a run
-//! of days.
+//! Start with `mode.rs` (the table of modes) and `generator.rs` (what is drawn before the run), then
+//! read this file. `cluster.rs` draws small settings and workloads, `production.rs` the settings of
+//! real servers and their applications, and `own_settings.rs` those of single servers. During the
+//! run, `faults.rs` draws each fault, `operators.rs` what operators do, and `requests.rs` and
+//! `commands.rs` extra requests. `episodes.rs` draws the runs whose faults last, `bad_disk.rs`
+//! stages disks that forget, and `endurance.rs` is a run of days.
 
 mod bad_disk;
-
 mod cluster;
 mod commands;
 mod endurance;
 mod episodes;
+mod fault_kind;
 mod faults;
+mod generator;
 mod mode;
 mod operators;
 mod own_settings;
 mod production;
 mod requests;
 mod rule_run;
-mod swarm;
 mod targeted_faults;
 
 pub(crate) use commands::random_line;
 pub use endurance::Endurance;
-pub use mode::{FaultKind, RunMode};
+pub use fault_kind::FaultKind;
+pub use mode::{Checks, RunMode};
 pub use rule_run::RuleRun;
 
 use super::network::{InFlight, Payload};
-use super::scenario::{Action, ReadPath, Scenario, TimedAction};
+use super::scenario::{Action, ReadPath, TimedAction};
 use super::world::World;
 use super::world::step::Step;
 use bad_disk::{BadDisks, Damage, Limits};
@@ -146,16 +147,15 @@ impl FaultyRun {
         assert!(level >= Level::OLDEST, "no cluster runs at level {level}");
         let stream = StableHash::default().text("nemesis").text(mode.name());
         let mut rng = Rng::new(stream.number(seed).finish());
-        let (mut scenario, nemesis) = if mode == RunMode::Swarm {
-            swarm::draw(seed, level, rng)
-        } else if let Some((episodes, scenario)) = Episodes::draw(mode, seed, level, &mut rng) {
+        let (mut scenario, nemesis) = if mode.has_lasting_faults() {
+            let (episodes, scenario) = Episodes::draw(mode, seed, level, &mut rng);
             let nemesis = Nemesis {
                 episodes: Some(episodes),
                 ..Nemesis::idle_until(episodes::FAULTS_END, rng)
             };
             (scenario, nemesis)
         } else {
-            Nemesis::draw(mode, seed, level, rng)
+            generator::draw(mode, seed, level, rng)
         };
 
         scenario.mutants = mutants;
@@ -273,50 +273,6 @@ impl FaultyRun {
 }
 
 impl Nemesis {
-    /// Draws a scenario and its nemesis, for a mode that lists its faults.
-    fn draw(mode: RunMode, seed: u64, level: Level, mut rng: Rng) -> (Scenario, Nemesis) {
-        let mut drawn = cluster::draw(mode, seed, level, &mut rng);
-        if mode == RunMode::MixedSettings {
-            Mixture::Few.at_start(&mut drawn.scenario, &mut rng);
-        }
-
-        let sends_commands = commands::are_sent(mode, seed);
-        let ends = FAULTS_BEGIN + FAULTS_LAST;
-        let nemesis = Nemesis {
-            victims: drawn.victims,
-            // The gap varies widely, so that some runs have many faults at once. Runs with
-            // applications get longer gaps, to get something done.
-            gap: if mode.is_shipped() {
-                60_000 << rng.below(5)
-            } else {
-                15_000 << rng.below(7)
-            },
-            request_gap: if sends_commands {
-                commands::GAP
-            } else {
-                rng.between(60_000, 600_000)
-            },
-            sends_commands,
-            level,
-            next_fault: FAULTS_BEGIN,
-            next_request: if mode.is_shipped() {
-                ends
-            } else {
-                FAULTS_BEGIN
-            },
-            lease_reads: drawn.lease_reads,
-            sends_probes: !mode.is_shipped(),
-            kinds: drawn.kinds,
-            ends_with_one_down: drawn.ends_with_one_down,
-            disk_limits: match mode {
-                RunMode::OneBadDisk => Limits::OneDisk,
-                _ => Limits::Any,
-            },
-            ..Nemesis::idle_until(ends, rng)
-        };
-        (drawn.scenario, nemesis)
-    }
-
     /// Creates a nemesis that draws no faults or requests, and only cleans up at `ends`.
     fn idle_until(ends: Instant, rng: Rng) -> Nemesis {
         Nemesis {

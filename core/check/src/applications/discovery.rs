@@ -121,8 +121,9 @@ impl Discovery {
             if server.leader != leader || raft.is_none() || waits {
                 server.since = now;
             }
-            let wrong_until = timers_wrong_until(world, step, node.id(), USUAL_DRIFT_PPM);
-            server.timers_wrong_until = server.timers_wrong_until.max(wrong_until);
+            let earlier = server.timers_wrong_until;
+            let wrong_until = timers_wrong_until(world, step, node.id(), USUAL_DRIFT_PPM, earlier);
+            server.timers_wrong_until = wrong_until.or(earlier);
             if Some(now) <= server.timers_wrong_until {
                 server.since = now;
             }

@@ -54,7 +54,8 @@ impl Timeouts {
             }
 
             let paused = (was_paused || is_paused).then_some(step.time);
-            let wrong = timers_wrong_until(world, step, node.id(), MAX_DRIFT_PPM);
+            let earlier = self.excused_until.get(&node.id()).copied();
+            let wrong = timers_wrong_until(world, step, node.id(), MAX_DRIFT_PPM, earlier);
             if let Some(until) = paused.max(wrong) {
                 let excused_until = self.excused_until.entry(node.id()).or_default();
                 *excused_until = until.max(*excused_until);

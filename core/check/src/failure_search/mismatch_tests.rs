@@ -83,6 +83,55 @@ fn a_snapshot_beyond_the_leaders_log_stops_its_server_at_every_level() {
     }
 }
 
+/// n2 forgets ten writes that n3 never got. n1 has them, and returns at the given time.
+fn one_old_disk(settings: &str, n1_returns: &str, more: &str) -> CheckedRun {
+    let actions = format!(
+        "{{ at = '700ms', do = 'transfer_leadership', to = 1 }},
+        {{ at = '1s', do = 'keep_image', node = 2, image = 'old' }},
+        {{ at = '1s', do = 'crash', node = 3 }},
+        {{ at = '1100ms', do = 'write', client = 1, keys = 10, prefix = 'k' }},
+        {{ at = '3s', do = 'crash', node = 1 }},
+        {{ at = '3s', do = 'crash', node = 2 }},
+        {{ at = '3100ms', do = 'restore_image', node = 2, image = 'old' }},
+        {{ at = '3200ms', do = 'restart', node = 2 }},
+        {{ at = '3200ms', do = 'restart', node = 3 }},
+        {{ at = '{n1_returns}', do = 'restart', node = 1 }},
+        {more}"
+    );
+    CheckedRun::replay(scenario(3, settings, &actions), Some(RunMode::Swarm))
+}
+
+#[test]
+fn swarm_suspends_invariants_only_beyond_the_guarantee_for_one_bad_disk() {
+    let asks = "raft.start_check = true";
+    let second_disk = "{ at = '3100ms', do = 'wipe_disk', node = 3 }";
+    let later_disk = "{ at = '6s', do = 'write', client = 1, keys = 3, prefix = 'later' },
+        { at = '8s', do = 'crash', node = 3 },
+        { at = '8s', do = 'wipe_disk', node = 3 },
+        { at = '8s', do = 'restart', node = 3 }";
+    for (settings, n1_returns, more, is_suspended) in [
+        (asks, "4s", "", false),
+        (asks, "4s", later_disk, false),
+        (asks, "4s", second_disk, true),
+        (asks, "9s", "", true),
+        ("", "4s", "", true),
+    ] {
+        let mut run = one_old_disk(settings, n1_returns, more);
+        assert_eq!(run.finish(), Verdict::Passed);
+        let found = run.checker().allows_several_histories;
+        assert_eq!(found, is_suspended, "{settings}, {n1_returns}, {more}");
+    }
+}
+
+#[test]
+fn swarm_notices_a_write_that_is_lost_within_the_guarantee() {
+    let settings = "raft.start_check = true\nmutants = ['trusts-own-disk']";
+    let Verdict::Failed(failure) = one_old_disk(settings, "4s", "").finish() else {
+        panic!("n2 and n3 elect a leader without the writes");
+    };
+    assert_eq!(failure.name(), "Leader Completeness");
+}
+
 #[test]
 fn a_starting_server_whose_report_contradicts_the_others_is_named() {
     let returns_late = "{ at = '4s', do = 'isolate', node = 3 },

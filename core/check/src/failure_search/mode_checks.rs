@@ -1,5 +1,6 @@
 //! The checks of a mode: the slow ones that it adds, and its exceptions from the usual ones.
 
+use super::bad_disks::BadDisks;
 use super::run::Verdict;
 use super::verdict::{self, Failure, PROGRESS, REST, reasons_not_idle};
 use crate::Checker;
@@ -24,8 +25,7 @@ use crate::slow_invariants::rejoin::RejoinChecker;
 use crate::slow_invariants::snapshots::Snapshots;
 use crate::slow_invariants::terms_and_votes::TermsAndVotes;
 use crate::slow_invariants::true_copies::TrueCopies;
-use flotilla_sim::{Place, RunMode, Scenario, SimEventKind, Step, World};
-use flotilla_storage::segment_sequence;
+use flotilla_sim::{Checks, RunMode, Scenario, Step, World};
 use flotilla_types::{Duration, Instant, List, Rng};
 
 /// The most steps of a run. Runs that become idle take far fewer steps than this.
@@ -40,6 +40,8 @@ type Wrong = (&'static str, String);
 pub(crate) struct ModeChecks {
     /// Determines which checks may fail; `None` for a scenario from elsewhere.
     mode: Option<RunMode>,
+    checks: Checks,
+    bad_disks: BadDisks,
     /// Whether the slow checks run. The exceptions apply in any case.
     pub has_slow_checks: bool,
     /// The only check whose failures count, if there is one. The applications' checks report one
@@ -75,10 +77,8 @@ pub(crate) struct ModeChecks {
 impl ModeChecks {
     /// Sets up the checks for a run. From `calm_from` on, nothing disturbs the cluster.
     pub fn new(scenario: &Scenario, mode: Option<RunMode>, calm_from: Instant) -> ModeChecks {
-        let may_forget = matches!(
-            mode,
-            Some(RunMode::Swarm | RunMode::OneBadDisk | RunMode::DisksBeyond)
-        );
+        let checks = mode.map_or(Checks::All, RunMode::checks);
+        let may_forget = !matches!(checks, Checks::All | Checks::WithoutLeases);
         // Some injected bugs turn off what `TrueCopies` tests.
         let has_guards = scenario.mutants.keeps_guards();
         ModeChecks {
@@ -95,12 +95,14 @@ impl ModeChecks {
                 .filter(|mode| mode.has_lasting_faults())
                 .map(|_| Box::new(LivenessChecker::of(scenario))),
             mode,
+            checks,
+            bad_disks: BadDisks::default(),
             disconnected: DisconnectedClients::default(),
             recoverability: RecoverabilityChecker::default(),
             snapshots: Snapshots::default(),
             expiry: Expiry::default(),
             fallbacks: Fallbacks::default(),
-            data_loss: (mode == Some(RunMode::DisksBeyond)).then(DataLossChecker::default),
+            data_loss: (checks == Checks::WithoutDurability).then(DataLossChecker::default),
             rejoin: RejoinChecker::default(),
             deadlines: DeadlineChecker::default(),
             leases: Leases::default(),
@@ -160,7 +162,9 @@ impl ModeChecks {
             // The checks of applications here are stricter.
             checker.applications = ScenarioApplications::ended();
         }
-        if self.mode == Some(RunMode::Swarm) && makes_disk_forget(world, step) {
+        if self.checks == Checks::UntilDisksExceedGuarantee
+            && self.bad_disks.exceed_guarantee(world, step)
+        {
             checker.allows_several_histories = true;
         }
         if self.only.is_some() {
@@ -303,7 +307,7 @@ impl ModeChecks {
         }
 
         let mut violations = checker.violations().iter();
-        let counts = |check| !verdict::is_allowed(self.mode, check) && self.counts(check.name());
+        let counts = |check| !verdict::is_allowed(self.checks, check) && self.counts(check.name());
         match violations.find(|seen| counts(seen.check)) {
             Some(violation) => Some(Failure::CheckFailed(violation.clone())),
             None if !self.has_slow_checks => None,
@@ -362,8 +366,8 @@ impl ModeChecks {
         }
 
         let is_survivable = self.mode.is_none_or(RunMode::is_survivable);
-        let clocks_keep_bound = self.mode != Some(RunMode::ClocksBeyond);
-        let is_calm = self.mode == Some(RunMode::Calm);
+        let clocks_keep_bound = self.checks != Checks::WithoutLeases;
+        let is_calm = (self.mode).is_some_and(|mode| !mode.has_faults() && mode.has_workloads());
         if is_calm {
             self.compared.count("Calm", verdict::ended_operations(step));
         }
@@ -390,20 +394,4 @@ impl ModeChecks {
             wrong.filter(|(name, _)| self.counts(name))
         })
     }
-}
-
-/// Tells whether the step takes data from a disk in a way that its server may not notice: it
-/// restores an old copy, cuts off a file, or flips a bit in the last write of the log.
-fn makes_disk_forget(world: &World, step: &Step) -> bool {
-    step.events
-        .iter()
-        .any(|event| match (event.place, &event.kind) {
-            (_, SimEventKind::DiskRestored { .. } | SimEventKind::FileTorn { .. }) => true,
-            (Place::Node(node), SimEventKind::BitFlipped { file, offset, .. }) => {
-                let mut files = world.node(node).device().disk().files();
-                segment_sequence(file).is_some()
-                    && files.any(|state| state.info.name == *file && state.last_append <= *offset)
-            }
-            _ => false,
-        })
 }

@@ -7,8 +7,8 @@ use flotilla_raft::Role;
 use flotilla_replica::Replica;
 use flotilla_replica::monitoring::Alert;
 use flotilla_sim::{
-    ClientEvent, Node, RetryReason, RunMode, Scenario, SimEvent, SimEventKind, Status, Step, World,
-    expectations,
+    Checks, ClientEvent, Node, RetryReason, RunMode, Scenario, SimEvent, SimEventKind, Status,
+    Step, World, expectations,
 };
 use flotilla_types::{Duration, Instant, LogTime};
 
@@ -124,10 +124,10 @@ impl fmt::Display for Failure {
     }
 }
 
-/// Tells whether `check` may fail in this mode. If clocks drift beyond the bound, lease reads may
-/// be stale. No other check may fail.
-pub(super) fn is_allowed(mode: Option<RunMode>, check: Check) -> bool {
-    mode == Some(RunMode::ClocksBeyond)
+/// Tells whether `check` may fail in a mode with these `checks`. If clocks drift beyond the bound,
+/// lease reads may be stale. No other check may fail.
+pub(super) fn is_allowed(checks: Checks, check: Check) -> bool {
+    checks == Checks::WithoutLeases
         && matches!(
             check,
             Check::FreshReads | Check::Linearizable | Check::RepliesAreRight

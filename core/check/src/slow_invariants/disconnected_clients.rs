@@ -40,6 +40,8 @@ pub(crate) fn left_subscriptions(world: &World) -> Option<String> {
                     | Action::WipeDisk { .. }
                     | Action::Corrupt { .. }
                     | Action::Tear { .. }
+                    | Action::RestoreImage { .. }
+                    | Action::Init { .. }
                     | Action::RemoveFile { .. }
             )
         })

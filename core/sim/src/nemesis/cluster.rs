@@ -1,115 +1,14 @@
-//! Draws the cluster, its settings, its workload and the kinds of faults from a seed.
+//! Draws the servers, settings with limits that a short run reaches, and the workloads.
 
-use super::mode::{FaultKind, RunMode};
-use super::{pick, production, requests};
+use super::{FaultKind, RunMode, pick, requests};
 use crate::network::latency::Latency;
-use crate::scenario::{Action, Distribution, Expect, ReadPath, Scenario, TimedAction, Workload};
+use crate::scenario::{Action, Distribution, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_cache::{EvictionPolicy, PolicyKind};
-use flotilla_types::{Duration, Instant, Level, NodeId, Rng};
-
-/// The setup of a random run. `victims` are the servers whose disks may lose durable data.
-pub(super) struct Drawn {
-    pub(super) scenario: Scenario,
-    pub(super) kinds: Vec<FaultKind>,
-    pub(super) victims: Vec<NodeId>,
-    /// Whether clients may use lease reads. They may not if clocks jump.
-    pub(super) lease_reads: bool,
-    /// Whether one server is down at the end, and the others must do without it.
-    pub(super) ends_with_one_down: bool,
-}
-
-pub(super) fn draw(mode: RunMode, seed: u64, level: Level, rng: &mut Rng) -> Drawn {
-    let mut kinds = kinds(mode, rng);
-    let mut scenario = servers(mode, seed, &kinds, rng);
-    // The staging of a bad disk replaces a voter if it finds a spare server.
-    let has_spares = mode == RunMode::OneBadDisk && rng.chance(300_000);
-    if has_spares {
-        scenario.voters = Some(scenario.nodes);
-        scenario.nodes += rng.between(1, 2) as u32;
-    }
-    let changes_members = has_spares || kinds.iter().any(|kind| kind.changes_members());
-    let nodes = scenario.nodes;
-    let voters = scenario.voters.unwrap_or(nodes);
-
-    if mode.is_shipped() {
-        scenario.expect.leader = true;
-        scenario.expect.equal = true;
-        production::settings(mode, level, &kinds, &mut scenario, rng);
-        scenario.actions = production::applications(mode, &kinds, &scenario, rng);
-        return Drawn {
-            victims: victims(mode, &kinds, voters, rng),
-            scenario,
-            kinds,
-            lease_reads: false,
-            ends_with_one_down: false,
-        };
-    }
-
-    // No server stays down in runs with failed syncs, which may cost another one its vote for a
-    // while, or with changing members. The rest might be no majority.
-    let tolerates_one_down = voters > 2
-        && !changes_members
-        && !kinds.contains(&FaultKind::FailSyncs)
-        && mode != RunMode::OneBadDisk;
-    let ends_with_one_down =
-        tolerates_one_down && mode.is_survivable() && !kinds.is_empty() && rng.chance(700_000);
-    scenario.expect = Expect {
-        leader: mode.is_survivable(),
-        equal: mode.is_survivable() && !ends_with_one_down,
-        ..Expect::default()
-    };
-
-    settings(mode, &kinds, &mut scenario, rng);
-    if changes_members || ends_with_one_down || (mode != RunMode::Calm && rng.chance(300_000)) {
-        // A client that asks a removed server, or one that stays down, waits until its deadline, so
-        // keep that short.
-        let deadline = rng.between(100, 200) << rng.below(5);
-        scenario.clients.deadline = Duration::millis(deadline);
-    }
-    if seed.is_multiple_of(2) {
-        // These small runs would never reach the usual threshold.
-        scenario.server.alerts.disk_percent = 5;
-    }
-
-    let lease_reads = !has_unnoticed_jumps(&kinds);
-    if mode != RunMode::Calm && rng.chance(500_000) {
-        scenario.actions = set_clocks(nodes, rng).collect();
-    }
-
-    hosts(mode, level, &mut scenario, rng);
-    let workloads = workloads(&scenario, lease_reads, super::FAULTS_LAST, rng);
-    scenario.actions.extend(workloads);
-    let victims = victims(mode, &kinds, voters, rng);
-
-    if mode == RunMode::Upgrade {
-        // Most requests to raise the level come while a member is down, and fail. So they are drawn
-        // eight times as often as a fault.
-        kinds.extend([FaultKind::RaiseLevel; 8]);
-    }
-    if mode == RunMode::OneBadDisk {
-        scenario.server.raft.start_check = true;
-        scenario.server.raft.pre_vote |= has_spares;
-        let damages = [FaultKind::ForgetfulDisks, FaultKind::DamageTail];
-        kinds.extend(damages.repeat(1 + kinds.len() / 3));
-    }
-    Drawn {
-        scenario,
-        kinds,
-        victims,
-        lease_reads,
-        ends_with_one_down,
-    }
-}
+use flotilla_types::{Duration, Instant, NodeId, Rng};
 
 /// Draws the number of servers and of voters, and returns a scenario without actions.
 pub(super) fn servers(mode: RunMode, seed: u64, kinds: &[FaultKind], rng: &mut Rng) -> Scenario {
-    let nodes = pick(rng, &[1, 3, 3, 3, 3, 5, 5, 5, 4, 7]).unwrap_or(3);
-    let nodes: u32 = match mode {
-        RunMode::Calm => 3,
-        RunMode::OneBadDisk if nodes != 5 => 3,
-        RunMode::Shipped | RunMode::ShippedCalm if nodes != 1 && nodes != 4 => 3,
-        _ => nodes,
-    };
+    let nodes = pick(rng, mode.row().servers).unwrap_or(3);
     let non_voters = if kinds.iter().any(|kind| kind.changes_members()) {
         rng.below(3) as u32
     } else {
@@ -121,7 +20,6 @@ pub(super) fn servers(mode: RunMode, seed: u64, kinds: &[FaultKind], rng: &mut R
     scenario.about = format!("{}. Drawn from the seed.", mode.description());
     scenario.voters = (voters < nodes).then_some(voters);
     scenario.bootstrap = seed.is_multiple_of(2);
-    scenario.end = super::FAULTS_BEGIN + super::FAULTS_LAST + super::IDLE_WITHIN;
     if seed % 5 < 2 {
         // These runs read too few keys to fill the usual buffer, and would never flush it.
         scenario.server.digest.keys_waiting = 2;
@@ -138,12 +36,12 @@ pub(super) fn has_unnoticed_jumps(kinds: &[FaultKind]) -> bool {
     has(FaultKind::SmallJump) || (jumps && misses_jumps)
 }
 
-/// Draws the level, and the ways in which real servers differ from those that the playground starts
-/// with.
-pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &mut Rng) {
-    // Most runs of `Upgrade` leave it to the nemesis to reach `level`.
-    let starts_low = rng.chance(700_000) && mode == RunMode::Upgrade;
-    scenario.server.level = if starts_low { Level::OLDEST } else { level };
+/// Draws the ways in which real servers differ from those that the playground starts with.
+pub(super) fn hosts(mode: RunMode, scenario: &mut Scenario, rng: &mut Rng) {
+    if scenario.seed.is_multiple_of(2) {
+        // These small runs would never reach the usual threshold.
+        scenario.server.alerts.disk_percent = 5;
+    }
 
     scenario.disk.snapshots_in_files = rng.chance(500_000);
     if rng.chance(400_000) {
@@ -153,7 +51,7 @@ pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &
     if rng.chance(250_000) {
         scenario.clients.connections = scenario.clients.window + rng.between(1, 4) as u32;
     }
-    if mode != RunMode::Calm && rng.chance(300_000) {
+    if mode.has_faults() && rng.chance(300_000) {
         scenario.server.cache.page_keys = rng.between(2, 10);
     }
 
@@ -164,7 +62,7 @@ pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &
         server.snapshot.log_bytes = 1_024 << rng.below(4);
         server.snapshot.sync_bytes = rng.below(3) * 2_000;
     }
-    if mode == RunMode::Calm && rng.chance(400_000) {
+    if !mode.has_faults() && rng.chance(400_000) {
         // A sync takes longer than the election timeout, and no second leader may be elected.
         scenario.disk.sync_latency = Latency::Uniform(Duration::millis(1), Duration::millis(400));
         scenario.server.cache.session_timeout = Duration::secs(120);
@@ -172,7 +70,7 @@ pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &
         clients.timeout = Duration::secs(30);
         clients.deadline = Duration::secs(60);
         clients.keep_alive = Duration::secs(30);
-    } else if mode != RunMode::Calm && rng.chance(150_000) {
+    } else if mode.has_faults() && rng.chance(150_000) {
         server.cache.maxmemory = rng.between(3_000, 12_000);
     }
 
@@ -189,65 +87,6 @@ pub(super) fn hosts(mode: RunMode, level: Level, scenario: &mut Scenario, rng: &
     }
 }
 
-/// Draws the kinds of faults for a run. Includes each kind with a probability of one half, and
-/// excludes combinations that the protocol can't survive.
-fn kinds(mode: RunMode, rng: &mut Rng) -> Vec<FaultKind> {
-    let of_mode = mode.fault_kinds();
-    let mut kinds = super::random_subset(of_mode.iter().copied(), 500_000, rng);
-    if kinds.is_empty() {
-        kinds.extend(pick(rng, of_mode));
-    }
-    if kinds.contains(&FaultKind::OldVolumes) && rng.chance(500_000) {
-        // After further elections, the other servers have later terms, and depose the new leader.
-        kinds = vec![FaultKind::OldVolumes, FaultKind::Snapshot];
-    }
-    if mode == RunMode::MixedSettings {
-        kinds.push(FaultKind::Reconfigure);
-    }
-    if kinds.contains(&FaultKind::IsolateDuringChange) {
-        kinds.push(FaultKind::Membership);
-    }
-
-    let exclude = |one, other, kinds: &mut Vec<FaultKind>| {
-        if kinds.contains(&one) {
-            kinds.retain(|kind| *kind != other);
-        }
-    };
-    // A killed server restarts with data that a failed sync gave up, and may lose it later. If that
-    // happens to a majority, the cluster stops.
-    exclude(FaultKind::FailSyncs, FaultKind::Kill, &mut kinds);
-    exclude(FaultKind::FailSyncs, FaultKind::RestartReader, &mut kinds);
-    exclude(FaultKind::FailSyncs, FaultKind::MistypeCluster, &mut kinds);
-    // How many disks may be lost depends on the members, so runs that change the members lose none.
-    for change in [FaultKind::Membership, FaultKind::IsolateDuringChange] {
-        exclude(change, FaultKind::DamageDisk, &mut kinds);
-        exclude(change, FaultKind::Wipe, &mut kinds);
-    }
-    kinds
-}
-
-/// Draws the servers whose disks may lose durable data: a minority, or all if the mode asks for
-/// that.
-fn victims(mode: RunMode, kinds: &[FaultKind], voters: u32, rng: &mut Rng) -> Vec<NodeId> {
-    let damaged = kinds.contains(&FaultKind::DamageDisk) || kinds.contains(&FaultKind::Wipe);
-    if !damaged {
-        return Vec::new();
-    }
-    let count = match mode {
-        RunMode::DisksBeyond => voters,
-        _ => (voters - 1) / 2,
-    };
-    some_servers(count, voters, rng)
-}
-
-/// Draws `count` of the first `servers`.
-pub(super) fn some_servers(count: u32, servers: u32, rng: &mut Rng) -> Vec<NodeId> {
-    let first = rng.below(u64::from(servers)) as u32;
-    (0..count)
-        .map(|n| NodeId(1 + (first + n) % servers))
-        .collect()
-}
-
 /// Draws the settings, with limits so small that a short run reaches them.
 pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let has = |kind| kinds.contains(&kind);
@@ -257,7 +96,7 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
     scenario.server.snapshot.entries = rng.between(3, max);
     scenario.server.snapshot.piece_bytes = rng.between(150, 4_000);
     scenario.server.storage.segment_bytes = rng.between(1_000, 8_000);
-    if mode == RunMode::Calm {
+    if !mode.has_faults() {
         let timeout = rng.between(1_000, 4_000);
         scenario.server.cache.session_timeout = Duration::millis(timeout);
         scenario.clients.keep_alive = Duration::millis(timeout / 4);
@@ -336,10 +175,7 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
         let p99 = Duration::millis(rng.between(20, 60));
         network.latency = Latency::LongTail { min, median, p99 };
     }
-    if matches!(
-        mode,
-        RunMode::FlakyNetwork | RunMode::Storm | RunMode::Upgrade | RunMode::Swarm
-    ) {
+    if mode.row().is_lossy {
         network.loss_ppm = pick(rng, &[0, 0, 5_000, 60_000]).unwrap_or(0);
         network.duplication_ppm = pick(rng, &[0, 0, 5_000, 60_000]).unwrap_or(0);
         network.reordering_ppm = pick(rng, &[0, 0, 50_000, 1_000_000]).unwrap_or(0);

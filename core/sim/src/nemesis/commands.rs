@@ -1,7 +1,7 @@
 //! Draws random Redis commands from the rows of the command table. They use databases 1 and 2, and
 //! leave database 0 to the simulator's other requests.
 
-use super::{RunMode, pick, requests};
+use super::{pick, requests};
 use crate::scenario::{Action, Operation, ReadPath};
 use crate::world::World;
 use flotilla_cache::FOUNDED;
@@ -10,12 +10,6 @@ use flotilla_types::{Level, Rng};
 
 /// The time between two requests of a run with commands, in microseconds.
 pub(super) const GAP: u64 = 25_000;
-
-/// Tells whether a run sends such commands. It uses no random number, so that other runs don't
-/// change with the table.
-pub(super) fn are_sent(mode: RunMode, seed: u64) -> bool {
-    mode == RunMode::Upgrade || seed % 16 == 15
-}
 
 /// The collection types, each with the command that adds to it.
 const TYPES: [(Family, &str); 5] = [

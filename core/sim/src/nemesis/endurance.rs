@@ -1,7 +1,7 @@
 //! An endurance run: days on one cluster with a steady workload and a flaky network.
 
 use super::IDLE_WITHIN;
-use super::mode::{FaultKind, RunMode};
+use super::{FaultKind, RunMode};
 use crate::scenario::{Action, Expect, ReadPath, Scenario, TimedAction, Workload};
 use flotilla_types::{Duration, Instant, Rng};
 
@@ -34,7 +34,7 @@ const PATHS: [ReadPath; 4] = [
 /// Returns the faults of a flaky network, except paused clients, which wait too long for their
 /// sessions to expire.
 pub(super) fn fault_kinds() -> Vec<FaultKind> {
-    let kinds = RunMode::FlakyNetwork.fault_kinds().iter().copied();
+    let kinds = RunMode::FlakyNetwork.row().faults.iter().copied();
     kinds
         .filter(|kind| *kind != FaultKind::PauseClient)
         .collect()

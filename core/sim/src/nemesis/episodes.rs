@@ -28,7 +28,7 @@ pub(super) const FAULTS_END: Instant = Instant(16_000_000);
 const RETRY_AFTER: Duration = Duration::millis(200);
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Theme {
+pub(super) enum Theme {
     /// Each server of a minority gets a fault for good.
     Minority,
     /// All disks are equally slow.
@@ -49,34 +49,6 @@ enum Theme {
     Safeguards,
     Overload,
     HalfBroken,
-}
-
-impl Theme {
-    fn all_of(mode: RunMode) -> &'static [Theme] {
-        use Theme as T;
-        match mode {
-            RunMode::Minority => &[
-                T::Minority,
-                T::Minority,
-                T::Minority,
-                T::Minority,
-                T::SlowDisks,
-            ],
-            RunMode::SlowLinks => &[
-                T::CatchUp,
-                T::CatchUp,
-                T::Interruption,
-                T::Wipes,
-                T::LargeWrites,
-            ],
-            RunMode::Throttled => &[T::Election, T::Leases],
-            RunMode::Orders => &[T::Orders],
-            RunMode::Safeguards => &[T::Safeguards],
-            RunMode::Overload => &[T::Overload],
-            RunMode::HalfBroken => &[T::HalfBroken],
-            _ => &[],
-        }
-    }
 }
 
 #[derive(Clone, Debug)]
@@ -102,17 +74,14 @@ struct Episode<'a> {
 }
 
 impl Episodes {
-    /// Draws the scenario and its theme. Returns `None` for a mode with short faults.
+    /// Draws the scenario and its theme. The mode must have lasting faults.
     pub(super) fn draw(
         mode: RunMode,
         seed: u64,
         level: Level,
         rng: &mut Rng,
-    ) -> Option<(Episodes, Scenario)> {
-        let themes = Theme::all_of(mode);
-        if themes.is_empty() {
-            return None;
-        }
+    ) -> (Episodes, Scenario) {
+        let themes = mode.row().themes;
         let theme = themes[(seed % themes.len() as u64) as usize];
         let slow = links::Link::slow(rng);
         let mut scenario = cluster::draw(theme, seed, level, slow, rng);
@@ -124,7 +93,7 @@ impl Episodes {
             next: Some(FIRST_EPISODE),
             wiped: None,
         };
-        Some((episodes, scenario))
+        (episodes, scenario)
     }
 
     pub(super) fn next_at(&self) -> Option<Instant> {

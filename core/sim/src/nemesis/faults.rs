@@ -1,6 +1,6 @@
 //! The actions of each kind of fault, and the actions that undo it.
 
-use super::mode::FaultKind;
+use super::FaultKind;
 use super::operators;
 use super::{in_flight, pick, random_subset, requests, restarts, sometimes, targeted_faults};
 use crate::client::Client;

@@ -1,7 +1,7 @@
 //! Draws the settings that each server has for itself, so that a cluster runs with a mixture.
 
 use super::faults::Fault;
-use super::{pick, random_subset, swarm};
+use super::{generator, pick, random_subset};
 use crate::scenario::{Action, Scenario, TimedAction};
 use crate::{Node, World};
 use flotilla_types::{Instant, NodeId, Rng};
@@ -12,7 +12,7 @@ pub(super) enum Mixture {
     /// A chosen few, with timeouts up to four times apart.
     Few,
     /// All that are declared.
-    All(swarm::Spread),
+    All(generator::Spread),
 }
 
 impl Mixture {

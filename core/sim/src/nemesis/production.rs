@@ -1,8 +1,7 @@
-//! Draws a random run whose servers have the real server's settings, and whose clients run Redis
+//! Draws the settings of a run whose servers are like real ones, and the clients that run Redis
 //! applications. Each server has one such client.
 
-use super::mode::{FaultKind, RunMode};
-use super::pick;
+use super::{FaultKind, RunMode, pick};
 use crate::connections::WAITERS;
 use crate::network::latency::Latency;
 use crate::scenario::{Action, Application, ReadPath, Scenario, TimedAction};
@@ -21,8 +20,6 @@ const APPLICATIONS_BEGIN: Instant = Instant(300_000);
 /// How the applications of a run use the cluster.
 pub(super) struct Usage {
     pub(super) path: ReadPath,
-    /// The number of clients that run no applications. They come first.
-    pub(super) other_clients: u32,
     pub(super) faults_last: Duration,
     /// A factor for the pauses between pipelines.
     pub(super) slowness: u64,
@@ -38,24 +35,18 @@ pub(super) fn as_real_servers(level: Level, scenario: &mut Scenario) {
 }
 
 /// Draws the settings. A run changes few of the real server's, if any.
-pub(super) fn settings(
-    mode: RunMode,
-    level: Level,
-    kinds: &[FaultKind],
-    scenario: &mut Scenario,
-    rng: &mut Rng,
-) {
+pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenario, rng: &mut Rng) {
     let digest = scenario.server.digest.clone();
-    as_real_servers(level, scenario);
+    as_real_servers(scenario.server.level, scenario);
     scenario.server.digest = digest;
-    scenario.clients.count = scenario.nodes;
+    scenario.clients.count = rng.between(1, 3) as u32;
     scenario.disk.sync_latency =
         Latency::Uniform(Duration::micros(200), Duration::millis(rng.between(1, 8)));
     let network = &mut scenario.network;
     network.gather = Duration::micros(rng.between(50, 1_000));
     network.latency = Latency::Uniform(Duration::micros(100), Duration::millis(rng.between(1, 5)));
     network.client_latency = network.latency.clone();
-    if mode == RunMode::Shipped && rng.chance(500_000) {
+    if mode.row().is_lossy && rng.chance(500_000) {
         network.loss_ppm = pick(rng, &[2_000, 10_000, 30_000]).unwrap_or(0);
         network.duplication_ppm = pick(rng, &[0, 50_000]).unwrap_or(0);
         network.reordering_ppm = pick(rng, &[0, 100_000]).unwrap_or(0);
@@ -67,9 +58,8 @@ pub(super) fn settings(
         server.snapshot.entries = 40 << rng.below(5);
         // With so few trailing entries, even a healthy follower may need a snapshot, which closes
         // its subscribers. A calm run doesn't allow that.
-        let trailing_entries = rng.below(10);
-        if mode != RunMode::ShippedCalm {
-            server.raft.trailing_entries = trailing_entries;
+        if mode.has_faults() {
+            server.raft.trailing_entries = rng.below(10);
         }
         server.snapshot.piece_bytes = 4_096 << rng.below(6);
     }
@@ -82,19 +72,20 @@ pub(super) fn settings(
     if rng.chance(400_000) {
         cache.batch_operations = rng.between(10, 16);
     }
-    if rng.chance(200_000) {
-        let tiny = rng.between(100, 2_000);
-        // At this limit, the writes of a window back off one after the other, for longer than a
-        // calm run allows.
-        if mode == RunMode::Shipped {
-            cache.answer_bytes = tiny;
-        }
+    // At this limit, the writes of a window back off one after the other, for longer than a calm run
+    // allows.
+    if mode.has_faults() && rng.chance(200_000) {
+        cache.answer_bytes = rng.between(100, 2_000);
     }
     if rng.chance(200_000) {
         cache.expired_per_entry = rng.between(1, 3);
     }
-    if mode == RunMode::Shipped && rng.chance(400_000) {
+    if mode.has_faults() && rng.chance(400_000) {
         cache.session_timeout = Duration::millis(rng.between(600, 2_000));
+    }
+    if kinds.contains(&FaultKind::PauseClient) {
+        // A paused client resumes when its session has expired, which must happen soon.
+        cache.session_timeout = cache.session_timeout.min(Duration::secs(4));
     }
     if rng.chance(400_000) {
         cache.maxmemory = rng.between(60_000, 120_000);
@@ -110,58 +101,8 @@ pub(super) fn settings(
     }
 }
 
-/// Draws some applications that suit the run, and returns the actions that start them.
-pub(super) fn applications(
-    mode: RunMode,
-    kinds: &[FaultKind],
-    scenario: &Scenario,
-    rng: &mut Rng,
-) -> Vec<TimedAction> {
-    let paths = [
-        ReadPath::Quorum,
-        ReadPath::Quorum,
-        ReadPath::Lease,
-        ReadPath::Stale,
-    ];
-    let path = pick(rng, &paths).unwrap_or_default();
-
-    let suits = |application: &Application| suits_run(*application, mode, kinds, scenario, path);
-    let suitable = Vec::from_iter(Application::ALL.iter().copied().filter(suits));
-    let mut drawn = Vec::from_iter((0..4).filter_map(|_| pick(rng, &suitable)));
-    if scenario.server.cache.maxmemory > 0 {
-        drawn.push(Application::Load);
-    }
-    // `wakeups` always runs, because it costs little and needs a fault at the right moment.
-    if mode == RunMode::Shipped {
-        drawn.push(Application::Wakeups);
-    }
-    let learns = scenario.server.cache.policy == PolicyKind::Learned;
-    let notifies = scenario.seed % 4 >= 2;
-    let tracks = scenario.seed % 4 == 1;
-    let has_long_steps = scenario.seed % 5 == 3;
-    let drawn = suitable
-        .into_iter()
-        .filter(|application| drawn.contains(application))
-        .chain(learns.then_some(Application::CacheAside))
-        .chain(notifies.then_some(Application::Notifications))
-        .chain(tracks.then_some(Application::LocalCache))
-        .chain(has_long_steps.then_some(Application::LongScripts));
-
-    let usage = Usage {
-        path,
-        other_clients: 0,
-        faults_last: super::FAULTS_LAST,
-        slowness: 1,
-    };
-    let mut actions = start(mode, &Vec::from_iter(drawn), &usage, scenario, rng);
-    if mode == RunMode::Shipped && rng.chance(800_000) {
-        actions.extend(absence(scenario, rng));
-    }
-    actions.sort_by_key(|timed| timed.at);
-    actions
-}
-
-/// Returns the actions that start these applications on every server.
+/// Returns the actions that start these applications on every server. Their clients come after
+/// those that the scenario has so far.
 pub(super) fn start(
     mode: RunMode,
     applications: &[Application],
@@ -173,7 +114,7 @@ pub(super) fn start(
         .chance(500_000)
         .then(|| Duration::millis(rng.between(300, 1_600)));
     // Few faults last as long as the usual timeout, so half of the faulty runs get a short one.
-    let timeout = if mode != RunMode::ShippedCalm && rng.chance(500_000) {
+    let timeout = if mode.has_faults() && rng.chance(500_000) {
         Duration::millis(rng.between(100, 1_500))
     } else {
         ConnectionsConfig::REQUEST_TIMEOUT
@@ -189,7 +130,7 @@ pub(super) fn start(
             let mut duration = usage.faults_last + AFTER_FAULTS;
             let mut run = |connections, at, duration| {
                 let action = Action::RunApplication {
-                    client: ClientId(usage.other_clients + node.0),
+                    client: ClientId(scenario.clients.count + node.0),
                     application,
                     duration,
                     connections,
@@ -230,36 +171,9 @@ pub(super) fn start(
     actions
 }
 
-/// Tells whether the application may be drawn for a run with these faults and settings.
-fn suits_run(
-    application: Application,
-    mode: RunMode,
-    kinds: &[FaultKind],
-    scenario: &Scenario,
-    path: ReadPath,
-) -> bool {
-    match application {
-        Application::Messages | Application::Load | Application::Commands => true,
-        // This one is not drawn, but added below to each run with the learned policy.
-        Application::CacheAside => false,
-        // These are added below too, because they suit every policy and fault.
-        Application::Notifications | Application::LocalCache | Application::LongScripts => false,
-        // These run in the mode `overload`.
-        Application::Bulk | Application::LargeReplies | Application::CostlyScripts => false,
-        // Only a run without faults promises each worker its share.
-        Application::Workers if mode != RunMode::ShippedCalm => false,
-        // A wrong calendar may decide the time while another server is down.
-        Application::Locks if kinds.contains(&FaultKind::WrongCalendar) => false,
-        // Under WATCH, a stale read may be older than what WATCH has seen.
-        Application::Transfers | Application::Locks if path == ReadPath::Stale => false,
-        // The checks of the other applications would take an evicted key for a lost write.
-        _ => scenario.server.cache.policy == PolicyKind::NoEviction,
-    }
-}
-
 /// Pauses or isolates a server for so long that it may need a snapshot or lose its session. It
 /// keeps its clients. Most random faults are shorter.
-fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
+pub(super) fn absence(scenario: &Scenario, rng: &mut Rng) -> Vec<TimedAction> {
     let node = NodeId(rng.between(1, scenario.nodes.into()) as u32);
     let from = Instant(rng.between(1_000_000, 6_000_000));
     let until = from + Duration::millis(rng.between(1_500, 4_000));

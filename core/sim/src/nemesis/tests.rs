@@ -136,7 +136,7 @@ fn each_seed_has_some_kinds_of_faults() {
                 .kinds
         })
         .collect();
-    for kind in RunMode::Storm.fault_kinds() {
+    for kind in RunMode::Storm.row().faults {
         assert!(drawn.iter().any(|kinds| kinds.contains(kind)), "{kind:?}");
         assert!(drawn.iter().any(|kinds| !kinds.contains(kind)), "{kind:?}");
     }

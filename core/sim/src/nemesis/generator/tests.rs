@@ -1,10 +1,12 @@
 use super::spread::own_settings;
-use super::{MODE, is_tolerated};
+use super::{Checks, Limits, RunMode, is_tolerated};
 use crate::FaultyRun;
 use crate::scenario::{Action, Application};
 use flotilla_replica::Config;
 use flotilla_types::Mutants;
 use std::collections::BTreeSet;
+
+const MODE: RunMode = RunMode::Swarm;
 
 fn runs() -> impl Iterator<Item = FaultyRun> {
     (0..1_000).map(|seed| FaultyRun::new(MODE, seed, Mutants::default()))
@@ -23,14 +25,31 @@ fn drawn(name: impl Fn(&Action) -> Option<String>) -> BTreeSet<String> {
 fn any_two_tolerated_faults_meet_in_some_run() {
     let kinds = Vec::from_iter(runs().map(|run| run.nemesis.kinds));
 
-    for one in MODE.fault_kinds() {
-        for other in MODE.fault_kinds() {
+    for one in MODE.row().faults {
+        for other in MODE.row().faults {
             let meet = kinds
                 .iter()
                 .any(|run| run.contains(one) && run.contains(other));
-            let may_meet = is_tolerated(*one) && is_tolerated(*other);
+            let may_meet = [one, other]
+                .iter()
+                .all(|kind| is_tolerated(**kind, Some(Limits::Any)));
             assert_eq!(meet, may_meet, "{one:?} and {other:?}");
         }
+    }
+}
+
+#[test]
+fn only_the_modes_that_expect_it_have_disks_that_forget() {
+    for &mode in RunMode::ALL {
+        let mut runs = (0..100).map(|seed| FaultyRun::new(mode, seed, Mutants::default()));
+        let forgets = runs.any(|run| {
+            run.nemesis
+                .kinds
+                .iter()
+                .any(|kind| kind.makes_disks_forget())
+        });
+        let expects = !matches!(mode.checks(), Checks::All | Checks::WithoutLeases);
+        assert_eq!(forgets, expects, "{mode:?}");
     }
 }
 
