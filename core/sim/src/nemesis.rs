@@ -9,12 +9,12 @@
 //! of faults explores each more deeply than a run with all of them (Groce et al., "Swarm testing",
 //! ISSTA 2012).
 //!
-//! Start with `mode.rs` (the table of modes) and `generator.rs` (what is drawn before the run), then
-//! read this file. `cluster.rs` draws small settings and workloads, `production.rs` the settings of
-//! real servers and their applications, and `own_settings.rs` those of single servers. During the
-//! run, `faults.rs` draws each fault, `operators.rs` what operators do, and `requests.rs` and
-//! `commands.rs` extra requests. `episodes.rs` draws the runs whose faults last, `bad_disk.rs`
-//! stages disks that forget, and `endurance.rs` is a run of days.
+//! Start with `mode.rs` (the table of modes) and `generator.rs` (what is drawn before the run),
+//! then read this file. `cluster.rs` draws small settings and workloads, `production.rs` the
+//! settings of real servers and their applications, and `own_settings.rs` those of single servers.
+//! During the run, `faults.rs` draws each fault, `operators.rs` what operators do, and
+//! `requests.rs` and `commands.rs` extra requests. `episodes.rs` draws the runs whose faults last,
+//! `bad_disk.rs` stages disks that forget, and `endurance.rs` is a run of days.
 
 mod bad_disk;
 mod cluster;

@@ -55,9 +55,6 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, mut rng: Rng) -> (Sce
     if makes_room {
         kinds.retain(|kind| !changes_limits(*kind));
     }
-    let path = mode
-        .runs_applications()
-        .then(|| read_path(&mut kinds, &mut rng));
 
     let mut draft = Draft {
         mode,
@@ -78,7 +75,7 @@ pub(super) fn draw(mode: RunMode, seed: u64, level: Level, mut rng: Rng) -> (Sce
         (row.own_settings == OwnSettings::All).then(|| Spread::draw(&draft.kinds, &mut draft.rng));
     let faults_last = draft.duration(spread);
     let usage = Usage {
-        path: path.unwrap_or_default(),
+        path: draft.read_path(),
         faults_last,
         slowness: faults_last.0 / row.duration.0,
     };
@@ -145,25 +142,6 @@ fn is_tolerated(kind: FaultKind, bad_disks: Option<Limits>) -> bool {
     }
 }
 
-/// Draws the path on which applications read. For leases, it removes faults until servers notice
-/// every jump of their clocks.
-fn read_path(kinds: &mut Vec<FaultKind>, rng: &mut Rng) -> ReadPath {
-    use FaultKind as F;
-    use ReadPath::{Lease, Quorum, Stale};
-    let path = pick(rng, &[Quorum, Quorum, Lease, Stale]).unwrap_or_default();
-    if path != Lease {
-        return path;
-    }
-
-    kinds.retain(|kind| *kind != F::SmallJump);
-    if cluster::has_unnoticed_jumps(kinds) {
-        let either = [[F::Jump, F::JumpDuringRead], [F::Pause, F::SlowServer]];
-        let removed = either[rng.below(2) as usize];
-        kinds.retain(|kind| !removed.contains(kind));
-    }
-    path
-}
-
 impl Draft {
     fn has(&self, kind: FaultKind) -> bool {
         self.kinds.contains(&kind)
@@ -212,15 +190,16 @@ impl Draft {
         } else {
             cluster::settings(self.mode, &self.kinds, &mut self.scenario, &mut self.rng);
         }
+        self.scenario.server.level = level;
         if self.mode.has_workloads() {
             self.deadline_and_clocks();
-        }
 
-        self.scenario.server.level = level;
-        if self.rng.chance(self.row.upgrade_ppm) && level > Level::OLDEST {
-            // Most requests to raise the level come while a member is down, and fail.
-            self.scenario.server.level = Level::OLDEST;
-            self.add_faults(&[FaultKind::RaiseLevel], 3);
+            // Only the simulator's own clients ask to raise the level. Most of their requests come
+            // while a member is down, and fail.
+            if self.rng.chance(self.row.upgrade_ppm) && level > Level::OLDEST {
+                self.scenario.server.level = Level::OLDEST;
+                self.add_faults(&[FaultKind::RaiseLevel], 3);
+            }
         }
         if !is_real {
             cluster::hosts(self.mode, &mut self.scenario, &mut self.rng);
@@ -233,8 +212,9 @@ impl Draft {
         // Without pre-vote, a replaced server that does not know it disrupts the others.
         raft.pre_vote |= changes_members;
 
-        // The network's reordering outlasts the faults. If it hits every message, a follower accepts
-        // only a few appends per heartbeat, so appends of one entry can't keep up with applications.
+        // The network's reordering outlasts the faults. If it hits every message, a follower
+        // accepts only a few appends per heartbeat, so appends of one entry can't keep up with
+        // applications.
         if raft.append_entries == 1 && self.mode.runs_applications() {
             let reordering = &mut self.scenario.network.reordering_ppm;
             *reordering = OCCASIONAL_REORDERING_PPM.min(*reordering);
@@ -274,6 +254,27 @@ impl Draft {
         }
         self.scenario.end = FAULTS_BEGIN + faults_last + idle_within;
         faults_last
+    }
+
+    /// Draws the path on which applications read. For leases, it removes faults until servers
+    /// notice every jump of their clocks.
+    fn read_path(&mut self) -> ReadPath {
+        use FaultKind as F;
+        use ReadPath::{Lease, Quorum, Stale};
+        if !self.mode.runs_applications() {
+            return Quorum;
+        }
+
+        let path = pick(&mut self.rng, &[Quorum, Quorum, Lease, Stale]).unwrap_or_default();
+        if path == Lease {
+            self.kinds.retain(|kind| *kind != F::SmallJump);
+            if cluster::has_unnoticed_jumps(&self.kinds) {
+                let either = [[F::Jump, F::JumpDuringRead], [F::Pause, F::SlowServer]];
+                let removed = either[self.rng.below(2) as usize];
+                self.kinds.retain(|kind| !removed.contains(kind));
+            }
+        }
+        path
     }
 
     /// Adds the workloads, and one more client on each server for the applications, which it
@@ -320,29 +321,47 @@ impl Draft {
 
     /// Draws some of the applications that suit the run.
     fn applications(&mut self, path: ReadPath) -> Vec<Application> {
-        let is_alone = !self.mode.has_workloads();
-        let cache = &self.scenario.server.cache;
-        let share = |application| match application {
-            // Without workloads, nothing else would fill a cache, or give its policy reads to learn
-            // from.
-            Application::Load if is_alone && cache.maxmemory > 0 => ALWAYS,
-            Application::CacheAside if is_alone && cache.policy == PolicyKind::Learned => ALWAYS,
-            _ => {
-                let mut shares = self.row.application_shares.iter();
-                let own = shares.find(|(listed, _)| *listed == application);
-                own.map_or(self.row.application_ppm, |(_, ppm)| *ppm)
-            }
-        };
-
-        let mut drawn = Application::ALL.to_vec();
-        drawn.retain(|application| {
-            suits(*application, &self.kinds, &self.scenario, path)
-                && decide(share(*application), &mut self.rng)
-        });
-        if is_alone && drawn.is_empty() {
-            drawn.push(Application::Commands);
+        let Draft {
+            mode,
+            row,
+            scenario,
+            kinds,
+            rng,
+            ..
+        } = self;
+        let is_alone = !mode.has_workloads();
+        let mut suitable = Application::ALL.to_vec();
+        suitable.retain(|application| suits(*application, kinds, scenario, path));
+        if is_alone && mode.has_faults() {
+            // Only a run without faults promises each worker its share.
+            suitable.retain(|application| *application != Application::Workers);
         }
-        drawn
+
+        let schedule = |application| {
+            row.schedule
+                .iter()
+                .find(|(listed, _)| *listed == application)
+        };
+        let mut others = suitable.clone();
+        others.retain(|application| schedule(*application).is_none());
+        let picked = Vec::from_iter((0..row.application_picks).filter_map(|_| pick(rng, &others)));
+
+        let cache = &scenario.server.cache;
+        let is_needed = |application| match application {
+            // Nothing else would fill the cache, or give its policy reads to learn from.
+            Application::Load => cache.maxmemory > 0,
+            Application::CacheAside => cache.policy == PolicyKind::Learned,
+            // It costs little, and needs a fault at the right moment.
+            Application::Wakeups => mode.has_faults(),
+            _ => false,
+        };
+        suitable.retain(|&application| {
+            picked.contains(&application)
+                || (is_alone && is_needed(application))
+                || schedule(application).is_some_and(|(_, runs)| runs(scenario.seed))
+                || decide(row.application_ppm, rng)
+        });
+        suitable
     }
 
     /// Draws the servers whose disks may lose durable data. They are a minority of the

@@ -53,12 +53,17 @@ pub(super) struct Row {
     pub short_deadline_ppm: u32,
     /// Whether they send random Redis commands in every run, and not just in a few.
     pub sends_commands: bool,
-    /// An application runs, if it suits the run. `application_shares` has the exceptions.
+    /// Of the applications that suit a run, it has each with the probability `application_ppm`, and
+    /// picks `application_picks` at random. It never picks those of the `schedule`.
     pub application_ppm: u32,
-    pub application_shares: &'static [(Application, u32)],
+    pub application_picks: usize,
+    pub schedule: &'static [Scheduled],
 
     pub checks: Checks,
 }
+
+/// An application, and the seeds for which it runs.
+type Scheduled = (Application, fn(u64) -> bool);
 
 /// What the first kind of fault does to the second in a run that has the first.
 pub(super) enum Rule {
@@ -132,21 +137,24 @@ const USUAL: Row = Row {
     short_deadline_ppm: 300_000,
     sends_commands: false,
     application_ppm: 0,
-    application_shares: &[],
+    application_picks: 0,
+    schedule: &[],
 
     checks: Checks::All,
 };
 
 const SHIPPED: Row = Row {
-    servers: &[1, 3, 3, 3, 3, 3, 3, 3, 3, 4],
+    servers: &[1, 3, 3, 3, 3, 3, 3, 3, 4, 3],
     real_settings_ppm: ALWAYS,
     start_check_ppm: ALWAYS,
     clients: Clients::Applications,
-    application_ppm: 330_000,
-    application_shares: &[
-        (Application::Notifications, 500_000),
-        (Application::LongScripts, 200_000),
-        (Application::CacheAside, 0),
+    application_picks: 4,
+    // These suit every policy and fault, so they would crowd out the others.
+    schedule: &[
+        (Application::Notifications, |seed| seed % 4 >= 2),
+        (Application::LocalCache, |seed| seed % 4 == 1),
+        (Application::LongScripts, |seed| seed % 5 == 3),
+        (Application::CacheAside, |_| false),
     ],
     ..USUAL
 };
@@ -263,21 +271,12 @@ modes! {
         gaps_ms: &[60, 120, 240, 480, 960],
         is_lossy: true,
         absence_ppm: 800_000,
-        application_shares: &[
-            (Application::Notifications, 500_000),
-            (Application::LongScripts, 200_000),
-            (Application::CacheAside, 0),
-            // It costs little, and needs a fault at the right moment.
-            (Application::Wakeups, ALWAYS),
-            // Only a run without faults promises each worker its share.
-            (Application::Workers, 0),
-        ],
         ..SHIPPED
     }
 
     ShippedCalm: "shipped-calm",
     "Servers with production settings serve Redis applications, without faults",
-    { application_ppm: 300_000, ..SHIPPED }
+    { ..SHIPPED }
 
     Minority: "minority",
     "A minority stays slow, hung, paused or partitioned, and the majority must keep serving", {

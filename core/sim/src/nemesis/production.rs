@@ -39,7 +39,9 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
     let digest = scenario.server.digest.clone();
     as_real_servers(scenario.server.level, scenario);
     scenario.server.digest = digest;
-    scenario.clients.count = rng.between(1, 3) as u32;
+    if mode.has_workloads() {
+        scenario.clients.count = rng.between(1, 3) as u32;
+    }
     scenario.disk.sync_latency =
         Latency::Uniform(Duration::micros(200), Duration::millis(rng.between(1, 8)));
     let network = &mut scenario.network;
@@ -58,8 +60,9 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
         server.snapshot.entries = 40 << rng.below(5);
         // With so few trailing entries, even a healthy follower may need a snapshot, which closes
         // its subscribers. A calm run doesn't allow that.
+        let trailing_entries = rng.below(10);
         if mode.has_faults() {
-            server.raft.trailing_entries = rng.below(10);
+            server.raft.trailing_entries = trailing_entries;
         }
         server.snapshot.piece_bytes = 4_096 << rng.below(6);
     }
@@ -72,10 +75,13 @@ pub(super) fn settings(mode: RunMode, kinds: &[FaultKind], scenario: &mut Scenar
     if rng.chance(400_000) {
         cache.batch_operations = rng.between(10, 16);
     }
-    // At this limit, the writes of a window back off one after the other, for longer than a calm run
-    // allows.
-    if mode.has_faults() && rng.chance(200_000) {
-        cache.answer_bytes = rng.between(100, 2_000);
+    if rng.chance(200_000) {
+        let tiny = rng.between(100, 2_000);
+        // At this limit, the writes of a window back off one after the other, for longer than a
+        // calm run allows.
+        if mode.has_faults() {
+            cache.answer_bytes = tiny;
+        }
     }
     if rng.chance(200_000) {
         cache.expired_per_entry = rng.between(1, 3);
