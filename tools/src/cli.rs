@@ -189,7 +189,8 @@ pub struct SweepArgs {
     /// newest level, and the rest the previous one, which is also the minimum
     #[arg(long, value_parser = crate::pool::read_level)]
     pub level: Option<Level>,
-    /// Add the runs listed in this file, one `MODE SEED [LEVEL]` per line (repeatable)
+    /// Add the runs listed in this file, one `MODE SEED [LEVEL]` or `SCENARIO.toml` per line
+    /// (repeatable)
     #[arg(long, value_name = "FILE")]
     pub also: Vec<PathBuf>,
     /// Fail unless every situation in the coverage report occurred at least once, and every check

@@ -38,7 +38,11 @@ pub struct ShrunkFailure {
 /// or comparison never came up, or too many answers stay undecided.
 pub fn run(args: &SweepArgs) -> Result<bool> {
     let mutants = Mutants::named(&args.mutant)?;
-    let jobs = jobs(args)?;
+    let mut listed = Listed::default();
+    for path in &args.also {
+        listed.read(path)?;
+    }
+    let jobs = jobs(args, listed.jobs);
     if jobs.is_empty() {
         crate::output::warn(
             "this --shard has no runs, so nothing is checked: use more seeds or fewer shards",
@@ -48,9 +52,20 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
     pool::capture_panics();
     let bar = pool::bar(jobs.len() as u64, args.json);
     let began = time::Instant::now();
-    let tally = pool::run(&jobs, |job| job.start(mutants), args.jobs, &bar);
+    let mut tally = pool::run(&jobs, |job| job.start(mutants), args.jobs, &bar);
     bar.finish_and_clear();
     let elapsed = began.elapsed();
+
+    for (path, mut scenario) in listed.scenarios {
+        let mode = scenario.search_mode;
+        scenario.mutants = mutants;
+        let (outcome, _) = pool::finish(CheckedRun::replay(scenario, mode));
+        if let Some(problem) = outcome.problem {
+            eprintln!("{} fails: {}", path.display(), problem.says());
+            return Ok(false);
+        }
+        tally.coverage.add(&outcome.coverage);
+    }
 
     let found = match &tally.first_failure {
         None => None,
@@ -69,7 +84,7 @@ pub fn run(args: &SweepArgs) -> Result<bool> {
 }
 
 /// The runs of this part of the sweep, in order.
-fn jobs(args: &SweepArgs) -> Result<Vec<Job>> {
+fn jobs(args: &SweepArgs, listed: Vec<Job>) -> Vec<Job> {
     let modes = match args.mode.as_slice() {
         [] => RunMode::ALL,
         some => some,
@@ -79,24 +94,38 @@ fn jobs(args: &SweepArgs) -> Result<Vec<Job>> {
             .iter()
             .map(move |mode| Job::new(*mode, seed, args.level))
     });
-    let listed = args.also.iter().map(|path| listed_jobs(path));
-    let listed = listed.collect::<Result<Vec<_>>>()?;
-    let all = listed.into_iter().flatten().chain(all).zip(0..);
+    let all = listed.into_iter().chain(all).zip(0..);
     let part = all.filter(|(_, index)| args.shard.has(*index));
-    Ok(part.map(|(job, _)| job).collect())
+    part.map(|(job, _)| job).collect()
 }
 
-/// Reads a file with one run in each line; `#` begins a comment.
-fn listed_jobs(path: &Path) -> Result<Vec<Job>> {
-    let mut jobs = Vec::new();
-    for (line, number) in file::read(path, Input::Runs)?.lines().zip(1..) {
-        let run = line.split_once('#').map_or(line, |(run, _)| run).trim();
-        if !run.is_empty() {
+/// The runs that `--also` adds.
+#[derive(Default)]
+struct Listed {
+    jobs: Vec<Job>,
+    /// These only add to the situations covered. Unlike a seed, a scenario still reaches its rare
+    /// situation after the simulation has changed.
+    scenarios: Vec<(PathBuf, Scenario)>,
+}
+
+impl Listed {
+    /// Reads a file with one run in each line; `#` begins a comment. The path of a scenario is
+    /// relative to that file.
+    fn read(&mut self, path: &Path) -> Result<()> {
+        for (line, number) in file::read(path, Input::Runs)?.lines().zip(1..) {
+            let run = line.split_once('#').map_or(line, |(run, _)| run).trim();
             let location = || format!("{}, line {number}", path.display());
-            jobs.push(run.parse().with_context(location)?);
+            if run.ends_with(".toml") {
+                let path = path.parent().unwrap_or(Path::new("")).join(run);
+                let text = file::read(&path, Input::Scenario).with_context(location)?;
+                let scenario = Scenario::parse(&text).with_context(location)?;
+                self.scenarios.push((path, scenario));
+            } else if !run.is_empty() {
+                self.jobs.push(run.parse().with_context(location)?);
+            }
         }
+        Ok(())
     }
-    Ok(jobs)
 }
 
 /// Shrinks the sweep's first failure, and writes both the whole and the shrunk scenario.

@@ -62,6 +62,14 @@ fn listed_runs_are_made_too() {
 }
 
 #[test]
+fn a_listed_scenario_adds_its_situations() {
+    let (code, text) = sweep(&format!("{FAILED}/../rare/two-leaders.toml"), &["--json"]);
+    assert_eq!(code, Some(0), "{text}");
+    let report: serde_json::Value = serde_json::from_str(&text).expect("JSON");
+    assert!(report["covered"]["alerts two-leaders"].as_u64() > Some(0));
+}
+
+#[test]
 fn the_judged_time_of_liveness_invariants_is_printed() {
     let (code, text) = sweep("minority 0", &[]);
     assert_eq!(code, Some(0), "{text}");
