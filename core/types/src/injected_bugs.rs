@@ -246,9 +246,10 @@ impl InjectedBug {
             .find(|bug| bug.name() == name)
     }
 
-    /// Tells whether the bug can give a cluster two histories even on sound disks: two leaders in
-    /// one term, logs that differ at one position, or a committed entry that is lost.
-    fn forks_history(self) -> bool {
+    /// Tells whether the defenses against old disks would hide the bug's harm. They detect a second
+    /// history, so that holds for a bug that creates one even on sound disks: two leaders in one
+    /// term, logs that differ at one position, or a committed entry that is lost.
+    fn is_hidden_by_guards(self) -> bool {
         use InjectedBug as B;
         match self.subject() {
             Subject::Elections => matches!(
@@ -265,8 +266,9 @@ impl InjectedBug {
                     | B::SnapshotNamedBeforeData
                     | B::OverwrittenCountsAsStored
             ),
-            // Its read index claims the leader's term for an earlier entry, which looks the same.
-            Subject::Reads => self == B::ReadsBeforeOwnTerm,
+            // The first claims the leader's term for an earlier entry, which looks like a second
+            // history. The other needs a read right after a restart, which the defenses delay.
+            Subject::Reads => matches!(self, B::ReadsBeforeOwnTerm | B::AnswerToEarlierRun),
             Subject::Cache | Subject::OldDisks => false,
         }
     }
@@ -348,20 +350,19 @@ impl Mutants {
         false
     }
 
-    /// Tells whether one of the bugs can give a cluster two histories even on sound disks.
+    /// Tells whether the defenses against old disks would hide the harm of one of the bugs.
     #[must_use]
     #[inline]
-    pub fn forks_history(&self) -> bool {
-        self.has_bugs() && self.bugs().any(InjectedBug::forks_history)
+    pub fn has_bug_hidden_by_guards(&self) -> bool {
+        self.has_bugs() && self.bugs().any(InjectedBug::is_hidden_by_guards)
     }
 
-    /// Tells whether servers defend themselves against disks that have lost data. Those defenses
-    /// detect a second history, so they would hide the harm of a custom rule or of a bug that
-    /// [creates one](Mutants::forks_history). Only these turn them off.
+    /// Tells whether servers defend themselves against disks that have lost data. Only a custom
+    /// rule turns that off, or a bug whose harm it would hide.
     #[must_use]
     #[inline]
     pub fn keeps_guards(&self) -> bool {
-        self.rules().is_empty() && !self.forks_history()
+        self.rules().is_empty() && !self.has_bug_hidden_by_guards()
     }
 
     /// Tells whether an injected bug is on, or a rule is replaced.

@@ -1,7 +1,7 @@
 //! The injected bugs that show only if a disk has lost data: see [`Subject::OldDisks`].
 //!
-//! Each turns off one defense against such disks. A custom rule, or a bug that gives a cluster two
-//! histories by itself, turns off all of them, because they would hide its harm.
+//! Each turns off one defense against such disks. A custom rule turns off all of them, and so does
+//! another bug whose harm they would hide.
 //!
 //! [`Subject::OldDisks`]: flotilla_types::Subject::OldDisks
 
@@ -13,7 +13,7 @@ impl Raft {
     /// Tells whether the server stops if its leader contradicts a committed entry. Custom rules
     /// leave that on.
     pub(crate) fn defends_committed(&self) -> bool {
-        !self.mutants.forks_history() && !self.has_bug(InjectedBug::ReplacesCommitted)
+        !self.mutants.has_bug_hidden_by_guards() && !self.has_bug(InjectedBug::ReplacesCommitted)
     }
 
     /// Reports that the entries from `first` on are replaced although they are committed.
