@@ -64,10 +64,8 @@ pub fn applies(name: &str, mode: RunMode) -> bool {
 
     match name {
         // These don't hold beyond the fault model.
-        "Progress" | "Promises" => mode.is_survivable(),
+        "Progress" | "Promises" | "Reads" => mode.is_survivable(),
         "Leases" | "Messages" => checks != Checks::WithoutLeases,
-        // Neither does this one, which also passes over the replies to Redis commands.
-        "Reads" => mode.is_survivable() && mode.has_workloads(),
 
         // These need a second leader, or a deposed one whose entries are replaced.
         "Leader Completeness" => mode.has_faults(),
@@ -91,7 +89,9 @@ pub fn applies(name: &str, mode: RunMode) -> bool {
         "Histories" => checks == Checks::WithoutDurability,
 
         // Brief faults come so often that no progress is due until they end.
-        "Bounded work" | "Catch-up" | "Elections" | "Service" | "Stored commit" => faults_last,
+        "Bounded work" | "Catch-up" | "Elections" | "Stored commit" => faults_last,
+        // This needs clients with a connection pool. Under load, "Writes" takes its place.
+        "Service" => faults_last && !has_load && mode != M::Safeguards,
         "Folder" => mode == M::Calm || (faults_last && takes_snapshots),
         // An alert is due only if its cause lasts, and if no clock is set and no role changes.
         "True alerts" => {
@@ -103,10 +103,9 @@ pub fn applies(name: &str, mode: RunMode) -> bool {
         "Expired keys" | "Late writes" | "Repair" => mode == M::Safeguards,
         "Overload" | "Readiness" | "Writes" => has_load,
 
-        // These need Redis commands or connections.
-        "Replies are right" => {
-            mode.runs_applications() || matches!(mode, M::Upgrade | M::Safeguards)
-        }
+        // This begins with a scenario's first Redis command, and workloads are none.
+        "Replies are right" => !faults_last || has_load || mode == M::Safeguards,
+        // These need applications.
         "Replies" | "Timeouts" => mode.runs_applications(),
         // Each of these needs one application. `swarm` draws it too, but for few of its runs.
         "Appends" => is_shipped || has_load,

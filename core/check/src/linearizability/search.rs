@@ -345,8 +345,8 @@ fn is_late(call: &Call, newest: LogPlace) -> bool {
 }
 
 /// The concurrent calls that can influence this one: those that use the same keys, or come earlier
-/// in the log. A call without an answer matters only to calls that see its effect. But if it changes
-/// several keys, one may be overwritten here and another seen later.
+/// in the log. A call without an answer matters only to calls that see its effect. But if it uses
+/// several keys, one may be overwritten here, and its effect on another seen later.
 fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>> {
     let mut touched = Footprint::of(&call.operation);
     let mut observed = Footprint::observed(&call.operation);
@@ -359,7 +359,10 @@ fn relevant<'c>(call: &Call, concurrent: &[&'c Arc<Call>]) -> Vec<&'c Arc<Call>>
             Some(_) => is_late(other, newest) || Footprint::of(&other.operation).meets(&touched),
             None => {
                 let changed = Footprint::changed(&other.operation);
-                changed.meets(&observed) || (changed.keys.len() > 1 && changed.meets(&touched))
+                let used = Footprint::of(&other.operation);
+                let joins_keys =
+                    !changed.keys.is_empty() && used.keys.len() + used.prefixes.len() > 1;
+                changed.meets(&observed) || (joins_keys && used.meets(&touched))
             }
         };
         let (more, remaining): (Vec<_>, Vec<_>) = rest.into_iter().partition(matters);

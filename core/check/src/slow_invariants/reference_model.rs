@@ -33,6 +33,9 @@ pub(crate) struct ReferenceModel {
     is_comparable: bool,
     /// The newest reads, by their client and number.
     reads: SmallMap<(ClientId, u64), Query>,
+    /// The log time at which each server last answered a read. If it has also run a long command,
+    /// the answer leaves only after that.
+    read_times: SmallMap<NodeId, LogTime>,
 }
 
 /// How many answers and reads are remembered. A server answers soon after it has applied a command.
@@ -53,6 +56,7 @@ impl ReferenceModel {
             answers: NumberMap::new(),
             is_comparable: true,
             reads: SmallMap::new(),
+            read_times: SmallMap::new(),
         }
     }
 
@@ -97,6 +101,14 @@ impl ReferenceModel {
     /// Compares what a server finds outside the log, if it has applied as much as the naive cache.
     fn compare_reads(&mut self, world: &World, step: &Step) -> Option<String> {
         step.events.iter().find_map(|event| {
+            if let (Place::Node(node), SimEventKind::Replica(Event::ReadServed { .. })) =
+                (event.place, &event.kind)
+            {
+                let server = world.node(node);
+                let now = server.replica()?.log_time(server.clock().at(step.time));
+                self.read_times.insert(node, now);
+            }
+
             let SimEventKind::Sent { message, .. } = &event.kind else {
                 return None;
             };
@@ -130,7 +142,7 @@ impl ReferenceModel {
                 ) => {
                     let query = self.reads.remove(&(*client, *id))?;
                     let replica = world.node(node).replica()?;
-                    let now = replica.log_time(world.node(node).clock().at(step.time));
+                    let now = *self.read_times.get(&node)?;
                     let is_comparable = self.is_comparable && *index == self.applied;
                     let is_current = *index == replica.applied().index;
                     let is_right = (!is_comparable || self.may_find(&query, now, found))

@@ -122,6 +122,18 @@ fn the_version_of_an_unanswered_batch_stays_known() {
 }
 
 #[test]
+fn an_unanswered_batch_may_precede_a_write_that_breaks_its_condition() {
+    let mut script = Script::default();
+    assert_eq!(script.run(put("a", "1"), written(1)), None);
+    let key = "a".into();
+    let version = Some(1);
+    let expect = Operation::Expect { key, version };
+    script.begin("batch", batch(vec![expect, put("b", "1")]));
+    assert_eq!(script.run(put("a", "2"), written(3)), None);
+    assert_eq!(script.run(get("b"), found("1")), None);
+}
+
+#[test]
 fn batches_and_reads_of_many_keys_need_one_answer_each() {
     for answers in 0..4 {
         let mut script = Script::default();
