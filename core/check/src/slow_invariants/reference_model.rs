@@ -12,7 +12,7 @@ use flotilla_cache::{Answer, Cache, Command, Found, Query, Removed, StampedComma
 use flotilla_raft::Payload;
 use flotilla_replica::{ClientId, Event, Outcome, Request, RequestBody, Response};
 use flotilla_sim::{Address, Payload as Sent, Place, Scenario, SimEventKind, Step, World};
-use flotilla_types::{Index, LogTime, NodeId, NumberMap, SmallMap};
+use flotilla_types::{Index, Instant, LogTime, NodeId, NumberMap, SmallMap};
 
 #[derive(Clone, Debug)]
 pub(crate) struct ReferenceModel {
@@ -240,9 +240,9 @@ impl ReferenceModel {
         let cache = replica.cache();
         let time = self.naive.time();
         if cache.time() != time {
-            let shown = cache.time();
+            let [found, expected] = [cache.time(), time].map(|time| Instant(time.0));
             return Some(format!(
-                "after entry {applied}, {node} is at log time {shown:?}, not {time:?}"
+                "after entry {applied}, {node} is at log time {found}, not {expected}"
             ));
         }
 
