@@ -169,6 +169,9 @@ for (const width of [390, 1280]) {
     await fits(page, 'injected bugs');
     await panel(page).getByRole('button', { name: 'Close' }).click();
     await openSearch(page);
+    await accessibleInBothThemes(page, 'the search with a bug');
+    // With the bug, the search would end at once.
+    await panel(page).getByRole('button', { name: 'Remove answers-before-commit' }).click();
     await typeSeed(page, '0');
     await panel(page).getByRole('button', { name: 'Start' }).click();
     await expect(page.locator('[data-phase="hunting"]')).toBeVisible();
