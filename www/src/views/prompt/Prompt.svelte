@@ -51,9 +51,10 @@ const lines = $derived.by(() => {
   if (!isBelowSteps) return all;
   // Replies from before these steps leave their room to the text.
   const firstStep = page.story.generated?.steps[0]?.event?.step ?? Infinity;
-  const isRecent = (all.at(-1)?.step ?? 0) >= firstStep;
-  if (!isRecent && !hasTyped) return [];
-  return all.filter(({ input, output }, place) => input || output || place === all.length - 1);
+  return all.filter(
+    ({ input, output, step }, place) =>
+      (hasTyped || step >= firstStep) && (input || output || place === all.length - 1),
+  );
 });
 /** The lines that were entered and are not sent yet. */
 const ahead = $derived(terminal?.ahead ?? []);
