@@ -6,8 +6,9 @@
 //! leaders or servers, so none of their bugs can hide a wrong answer from it. The one exception is
 //! that it learns where in the log each write was applied (`history/logged.rs`).
 //!
-//! It judges the Redis commands of `string_commands`, and the typed requests that Redis lacks. After
-//! any other command, it stops judging the keys that this may have written (`foreign_keys.rs`).
+//! It judges the Redis commands of `string_commands`, and the typed requests that Redis lacks.
+//! After any other command, it stops judging the keys that this may have written
+//! (`foreign_keys.rs`).
 //!
 //! The search is that of Wing and Gong, with Lowe's just-in-time linearization and memoization
 //! ("Testing for linearizability", 2017), made incremental. Operations without a common key are

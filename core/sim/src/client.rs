@@ -1,8 +1,8 @@
 //! A simulated client: its queued operations, its workload and its last answer.
 //!
 //! It sends its operations as the *paper's client*, which has a session and retries by itself. That
-//! is [`flotilla_client::Client`], which a real server uses too. With `clients.connections`, it sends
-//! Redis commands over connections to one server instead (`pool.rs`).
+//! is [`flotilla_client::Client`], which a real server uses too. With `clients.connections`, it
+//! sends Redis commands over connections to one server instead (`pool.rs`).
 //!
 //! Start with [`Client::on_deadline`] and [`Client::on_response`].
 
@@ -155,8 +155,8 @@ struct SentOperation {
     invoked_at: Instant,
 }
 
-/// How many operations ended, and how. The reply to a command that a scenario has written out counts
-/// only in `all`, because the scenario may be about an error or a missing key.
+/// How many operations ended, and how. The reply to a command that a scenario has written out
+/// counts only in `all`, because the scenario may be about an error or a missing key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Answers {
     pub all: u64,

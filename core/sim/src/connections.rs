@@ -38,8 +38,9 @@ use std::sync::Arc;
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize)]
 pub struct ConnectionEvent {
     pub client: ClientId,
-    /// The connection's number, as actions give it. A client's [pool](crate::ClientConfig::pool) and
-    /// its applications use numbers above 100. After [`Traffic::Closed`], a number may be reused.
+    /// The connection's number, as actions give it. A client's [pool](crate::ClientConfig::pool)
+    /// and its applications use numbers above 100. After [`Traffic::Closed`], a number may be
+    /// reused.
     pub connection: u32,
     pub traffic: Traffic,
 }
@@ -305,7 +306,8 @@ impl World {
         }
     }
 
-    /// Lets one client and its server exchange commands and replies, until neither has more to send.
+    /// Lets one client and its server exchange commands and replies, until neither has more to
+    /// send.
     fn serve_client(
         &mut self,
         id: ClientId,

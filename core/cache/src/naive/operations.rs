@@ -1,5 +1,5 @@
-//! What the naive cache does with an operation. It takes the real cache's answer where it can't know
-//! the right one.
+//! What the naive cache does with an operation. It takes the real cache's answer where it can't
+//! know the right one.
 
 use super::keys::NaiveKeyspace;
 use super::{Applying, NaiveCache, Stop};

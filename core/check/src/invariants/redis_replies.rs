@@ -88,7 +88,8 @@ fn reply(answered: &Answered) -> Option<(Index, &Answer)> {
     }
 }
 
-/// Tells whether the check is needed from this step on. After a recording, the search judges nothing.
+/// Tells whether the check is needed from this step on. After a recording, the search judges
+/// nothing.
 fn begins(step: &Step) -> bool {
     let takes_over =
         || (step.events.iter()).any(|event| event.kind == SimEventKind::SimulationBegins);

@@ -311,7 +311,8 @@ impl Search<'_> {
             Some(place) if place.is_late(order.newest) => None,
             Some(place) => Some(place),
         };
-        // Don't pass over a call with an earlier place, because it could not take effect afterwards.
+        // Don't pass over a call with an earlier place, because it could not take effect
+        // afterwards.
         let newest = newest.filter(|newest| !concurrent.skips_earlier_place(order, call, *newest));
 
         let states = newest.map(|newest| {

@@ -521,8 +521,10 @@ fn a_key_must_be_absent_once_it_has_expired_on_the_leaders_clock() {
 /// until the key is read.
 #[test]
 fn a_concurrent_call_may_have_removed_the_expiry() {
-    let mut script = Script::default();
-    script.led_since = Some(Instant::ZERO);
+    let mut script = Script {
+        led_since: Some(Instant::ZERO),
+        ..Script::default()
+    };
     assert_eq!(script.run(put("k", "b"), written(1)), None);
 
     script.begin("persist", redis("GETEX k PERSIST"));

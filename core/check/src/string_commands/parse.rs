@@ -136,8 +136,8 @@ fn set_with_options<'a>(value: &'a Bytes, options: &[Bytes]) -> Option<KeyComman
     })
 }
 
-/// Reads the time and the conditions of an `EXPIRE`. `scale` is the option of `SET` that counts time
-/// in the same way.
+/// Reads the time and the conditions of an `EXPIRE`. `scale` is the option of `SET` that counts
+/// time in the same way.
 fn expire<'a>(scale: &[u8], arguments: &[Bytes]) -> Option<KeyCommand<'a>> {
     let (time, options) = arguments.split_first()?;
     let mut condition = ExpireIf::default();

@@ -1,4 +1,5 @@
-//! The examples are those of the Redis documentation. Random runs compare the rest with `core/redis`.
+//! The examples are those of the Redis documentation. Random runs compare the rest with
+//! `core/redis`.
 
 use super::{Change, Form, Held, Lifetime, OtherWrites, Reply, StringCommand};
 use bytes::Bytes;

@@ -3,8 +3,8 @@
 //!
 //! One [`Client`] serves them all, with one session. Submissions that arrive together become one
 //! request: writes form a series in one entry of the log, and reads one read of many
-//! commands. So a thousand connections cost the cluster little more than one. If they write more than
-//! it can commit, they wait here: see `admission.rs`.
+//! commands. So a thousand connections cost the cluster little more than one. If they write more
+//! than it can commit, they wait here: see `admission.rs`.
 
 mod admission;
 mod cost;

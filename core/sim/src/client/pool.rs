@@ -1,5 +1,5 @@
-//! The connection pool of a client with `clients.connections`. It sends the client's queued commands
-//! over Redis connections to one server, one command or transaction on each.
+//! The connection pool of a client with `clients.connections`. It sends the client's queued
+//! commands over Redis connections to one server, one command or transaction on each.
 //!
 //! The server's requests to the cluster are shown as the client's operations, as for any
 //! connection. So the pool emits no events, and only counts the replies.

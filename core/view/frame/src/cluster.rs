@@ -40,8 +40,8 @@ pub fn replay_to_before(mut world: World, number: u64) -> Option<World> {
     Some(world)
 }
 
-/// Returns the entry of a write that its client was told had succeeded. An error or a nil, as that of
-/// a `SET` whose condition does not hold, means that nothing was written.
+/// Returns the entry of a write that its client was told had succeeded. An error or a nil, as that
+/// of a `SET` whose condition does not hold, means that nothing was written.
 pub fn written_at(answered: &Answered) -> Option<Index> {
     let OperationResult::Applied { index, answer } = &answered.result else {
         return None;

@@ -233,9 +233,9 @@ fn is_part_of(contradiction: &Contradiction, call: &Call) -> bool {
     calls.any(|member| member.began == call.began)
 }
 
-/// Returns one contradiction for each wrong reply, with the step in which its check failed, in order
-/// of time. If both checks of replies have found one, it prefers that which knows the right answer,
-/// and then the linearizability search's.
+/// Returns one contradiction for each wrong reply, with the step in which its check failed, in
+/// order of time. If both checks of replies have found one, it prefers that which knows the right
+/// answer, and then the linearizability search's.
 pub(super) fn contradictions(checker: &Checker) -> Vec<(u64, &Contradiction)> {
     let searched = checker.contradictions().iter();
     let all = searched.chain(checker.wrong_replies().iter());

@@ -205,7 +205,7 @@ impl Exchange {
         // A pool's answer has the command as the server has sent it, without its spelling and path.
         let sent = flotilla_cache::Operation::from;
         let is_same = self.operation == *answered.operation
-            || client.uses_pool() && sent(&self.operation) == sent(&*answered.operation);
+            || client.uses_pool() && sent(&self.operation) == sent(&answered.operation);
         is_same && self.sent_at <= answered.invoked_at
     }
 

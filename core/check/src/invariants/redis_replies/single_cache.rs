@@ -1,5 +1,5 @@
-//! The reference for the replies to Redis commands: one cache that applies each entry as soon as any
-//! server has. It has no injected bugs, except those inside the functions of commands.
+//! The reference for the replies to Redis commands: one cache that applies each entry as soon as
+//! any server has. It has no injected bugs, except those inside the functions of commands.
 
 use super::contradiction::Wrong;
 use flotilla_cache::{

@@ -3,10 +3,11 @@
 //! A Redis reply names no version. So the search learns here where each call was applied, which
 //! leaves it fewer orders to try.
 //!
-//! A write that its client gave up may take effect at any time, so each doubles the orders to try. But in a simulation
-//! it is known whether a server applied it, and mostly what that server answered. The search leaves
-//! the write out until it is applied, and then uses that answer. This can't hide a wrong answer,
-//! because an order that the search finds also explains what the clients saw.
+//! A write that its client gave up may take effect at any time, so each doubles the orders to try.
+//! But in a simulation it is known whether a server applied it, and mostly what that server
+//! answered. The search leaves the write out until it is applied, and then uses that answer. This
+//! can't hide a wrong answer, because an order that the search finds also explains what the clients
+//! saw.
 
 use super::History;
 use crate::linearizability::call::{self, AnswerKind, Call, LogPlace, Outcome};

@@ -36,7 +36,8 @@ impl State {
         }
     }
 
-    /// Runs a command on its keys in order. `reply` returns the part of the reply for each position.
+    /// Runs a command on its keys in order. `reply` returns the part of the reply for each
+    /// position.
     fn steps<'r>(
         &self,
         context: &Context<'_>,
@@ -148,8 +149,8 @@ impl State {
         states
     }
 
-    /// Runs a command on a key that has this content, and expires at this time. Returns `None` if it
-    /// gets another reply then.
+    /// Runs a command on a key that has this content, and expires at this time. Returns `None` if
+    /// it gets another reply then.
     fn step_on(
         &self,
         context: &Context<'_>,

@@ -1,5 +1,6 @@
-//! What a single cache may answer to the typed operations that read a key's version. Each function returns the states after the operation that agree with its answer. A
-//! `response` of `None` means that the answer is unknown.
+//! What a single cache may answer to the typed operations that read a key's version. Each function
+//! returns the states after the operation that agree with its answer. A `response` of `None` means
+//! that the answer is unknown.
 
 use super::{Content, Context, Possible, State};
 use crate::linearizability::call::Response;

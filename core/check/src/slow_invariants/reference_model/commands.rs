@@ -134,8 +134,8 @@ impl Commands {
     }
 }
 
-/// Joins the replies for a command's keys. Returns `None` if the result is unknown. A list takes the
-/// items for unknown keys from the `real` reply.
+/// Joins the replies for a command's keys. Returns `None` if the result is unknown. A list takes
+/// the items for unknown keys from the `real` reply.
 fn joined(form: Form<'_>, replies: Vec<Option<Reply>>, real: Option<&Reply>) -> Option<Reply> {
     if replies.iter().all(Option::is_none) {
         return None;

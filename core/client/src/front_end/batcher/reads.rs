@@ -1,5 +1,5 @@
-//! Combines the queued reads of a server's connections into one read of many commands, and divides its
-//! result among them. A *submission* is what one connection, its *waiter*, asks for at once.
+//! Combines the queued reads of a server's connections into one read of many commands, and divides
+//! its result among them. A *submission* is what one connection, its *waiter*, asks for at once.
 
 use super::{Batcher, InFlight, Submission, answers};
 use crate::{Call, CallError, CallResult, Reply};
