@@ -174,10 +174,8 @@ impl Checker {
         let mut failures = Vec::new();
         for event in &step.events {
             self.expiry_bounds.observe(world, event);
-            if let (
-                Place::Node(node),
-                SimEventKind::DiskRestored { .. } | SimEventKind::FileTorn { .. },
-            ) = (event.place, &event.kind)
+            if let Place::Node(node) = event.place
+                && rolls_back_disk(world, node, &event.kind)
             {
                 self.forget_own_votes(node);
             }
@@ -495,6 +493,20 @@ impl Checker {
             }
             _ => {}
         }
+    }
+}
+
+/// Tells whether a fault leaves a server's disk as it might have been earlier.
+pub(crate) fn rolls_back_disk(world: &World, node: NodeId, event: &SimEventKind) -> bool {
+    match event {
+        SimEventKind::DiskRestored { .. } | SimEventKind::FileTorn { .. } => true,
+        // A flipped bit in the last write of the log looks like an interrupted write.
+        SimEventKind::BitFlipped { file, offset, .. } => {
+            let mut files = world.node(node).device().disk().files();
+            flotilla_storage::segment_sequence(file).is_some()
+                && files.any(|state| state.info.name == *file && state.last_append <= *offset)
+        }
+        _ => false,
     }
 }
 

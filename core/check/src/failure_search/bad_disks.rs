@@ -4,10 +4,10 @@
 //! This follows from what happens in the run, and not from how the run was drawn. So it gives the
 //! same answer for a replay, and a run that shrinking has taken beyond the guarantee fails no more.
 
+use crate::invariants::rolls_back_disk;
 use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event;
 use flotilla_sim::{Node, Place, SimEventKind, Step, World};
-use flotilla_storage::segment_sequence;
 use flotilla_types::{Index, NodeId, SmallMap};
 
 /// Stands for damage that a server may find at any later start, so that it is never whole again.
@@ -64,13 +64,7 @@ impl BadDisks {
             SimEventKind::DiskRestored { .. }
             | SimEventKind::FileTorn { .. }
             | SimEventKind::Initialized => (self.newest, true),
-            SimEventKind::BitFlipped { file, offset, .. } => {
-                // A flipped bit in the last write of the log looks like an interrupted write.
-                let mut files = world.node(node).device().disk().files();
-                let is_in_tail = segment_sequence(file).is_some()
-                    && files.any(|state| state.info.name == *file && state.last_append <= *offset);
-                (NEVER, is_in_tail)
-            }
+            SimEventKind::BitFlipped { .. } => (NEVER, rolls_back_disk(world, node, event)),
             SimEventKind::DiskWiped { .. } => (self.newest, false),
             SimEventKind::FileRemoved { .. }
             | SimEventKind::SyncsWillFail { .. }
