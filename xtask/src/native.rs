@@ -55,7 +55,7 @@ pub(crate) const LONG_TESTS: &[&str] = &[
     "crash_points::",
     "disk_use::",
     "a_long_run_uses_constant_memory",
-    "every_injected_bug_is_caught_by_its_stored_seed",
+    "every_injected_bug_fails_its_recorded_check",
     "a_run_with_a_nemesis_replays_from_its_file",
     // These put real servers under heavy load.
     "on_a_million_keys",
