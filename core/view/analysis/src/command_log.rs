@@ -1,23 +1,20 @@
 //! What clients asked, what they were answered, and which entries came of it.
 //!
-//! `records.rs` reads that from the steps. `commands.rs` joins records to commands, by the rule in
-//! `commands/entries.rs`. The [`CommandLog`] keeps the newest records, and the history of a key
-//! joins those around the moment shown. A summary needs all of a run, so it joins them as they are
-//! read. `milestones.rs` keeps the events that decide what becomes of the entries.
+//! [`flotilla_frame::commands`] reads records from the steps, and joins them to commands. The
+//! [`CommandLog`] keeps the newest records, and the history of a key joins those around the moment
+//! shown. A summary needs all of a run, so it joins them as they are read. `milestones.rs` keeps
+//! the events that decide what becomes of the entries.
 
-pub mod commands;
 pub(crate) mod milestones;
-mod records;
-
-use flotilla_frame::events::event_id;
 
 use flotilla_cache::{Command, Sequence, SessionId};
+use flotilla_frame::commands::{AppliedEntry, Reader, Record};
+use flotilla_frame::events::event_id;
 use flotilla_raft::Event as RaftEvent;
 use flotilla_replica::Event;
 use flotilla_sim::{Place, SimEventKind, Step, World};
 use flotilla_types::{Index, Instant, NodeId, SmallMap, Term};
 use milestones::Milestones;
-pub use records::{Reader, Record, What};
 use std::ops::RangeInclusive;
 
 /// The minimum number of recent records that are kept, and of items in each server's progress.
@@ -71,9 +68,6 @@ impl End {
         }
     }
 }
-
-/// An index, and when a server first applied its entry.
-pub type AppliedEntry = (Index, Instant);
 
 /// A moment at which a server's applied index advanced.
 #[derive(Clone, Copy, Debug)]

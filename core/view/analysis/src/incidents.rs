@@ -1,7 +1,7 @@
 //! Summarizes what happened to the clients of a whole run, recorded or simulated, as a list of
 //! incidents. An incident is a fault together with its effects on commands.
 //!
-//! `command_log/` follows the commands of the steps, and `faults.rs`, `saturated_links.rs` and
+//! `Commands` follows the commands of the steps, and `faults.rs`, `saturated_links.rs` and
 //! `full_cache.rs` their faults. `merging.rs` makes one incident of faults with one cause, and
 //! `incident.rs` finds the commands that each affected. `cards.rs` tells that, with the sentences
 //! of `causes.rs` and the story of `steps.rs`. `chart.rs` places it in time.
@@ -34,11 +34,11 @@ mod unfinished_scripts;
 mod value_location;
 mod what_if;
 
-use crate::command_log::Reader;
-use crate::command_log::commands::Commands;
 pub use cards::{counted, rounded_size};
 use faults::Faults;
 use flotilla_cache::Cache;
+use flotilla_frame::commands::Commands;
+use flotilla_frame::commands::Reader;
 use flotilla_frame::explain::{explain, sentence};
 use flotilla_frame::model::AlertRow;
 use flotilla_replica::monitoring::AlertKey;

@@ -1,6 +1,7 @@
-//! The texts for what happens only at old feature levels.
+//! What happens only at old feature levels, and what their recordings lack.
 
 use flotilla_cache::Founding;
+use flotilla_sim::{Node, World};
 use flotilla_types::Level;
 
 /// Why a server takes a snapshot when its cluster leaves the first level.
@@ -11,4 +12,10 @@ pub(crate) const SNAPSHOT_AFTER_RAISE: &str =
 /// identity and settings.
 pub(crate) fn names_level(founding: &Founding) -> bool {
     founding.level > Level::TWO
+}
+
+/// Tells whether a recording has only descriptions of requests, as at level 1.
+pub(crate) fn only_describes_requests(world: &World) -> bool {
+    let mut servers = world.nodes().iter().filter_map(Node::state);
+    servers.all(|server| server.cache.level() == Level::ONE)
 }

@@ -10,11 +10,12 @@
 //!
 //! 1. Data and text: [`model`] (all that the playground receives), [`explain`], [`events`] and
 //!    [`record`].
-//! 2. Queries: [`cluster`], [`decision`] (the rule behind an event), [`settings`] and [`log_table`]
-//!    (what follows from logs that a person has typed).
+//! 2. Queries: [`cluster`], [`commands`] (what became of each), [`decision`] (the rule behind an
+//!    event), [`settings`] and [`log_table`] (what follows from logs that a person has typed).
 //! 3. The moment shown: [`frame`] draws it, and [`observer`] keeps the history that it needs.
 
 pub mod cluster;
+pub mod commands;
 pub mod decision;
 pub mod events;
 pub mod explain;

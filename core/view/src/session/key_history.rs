@@ -5,11 +5,11 @@ mod recorded;
 mod tests;
 
 use super::Session;
-use flotilla_analysis::command_log::commands::{Command, Commands};
-use flotilla_analysis::command_log::{AppliedEntry, Record, What};
 use flotilla_analysis::incidents::rounded_size;
 use flotilla_cache::Operation;
 use flotilla_frame::cluster::key::Key;
+use flotilla_frame::commands::{AppliedEntry, Record, What};
+use flotilla_frame::commands::{Command, Commands};
 use flotilla_frame::explain::cache::{removal_text, told};
 use flotilla_frame::explain::span;
 use flotilla_frame::frame::stage::caches::{log_time, newest_state};

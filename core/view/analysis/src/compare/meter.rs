@@ -1,10 +1,10 @@
 //! Measures one run of a comparison: its clients' waits and failures, elections and catch-ups.
 
 use super::tally::Tally;
-use crate::command_log::commands::{Command, Commands};
 use crate::incidents;
 use flotilla_check::Checker;
 use flotilla_frame::cluster::catch_up::CatchUps;
+use flotilla_frame::commands::{Command, Commands};
 use flotilla_frame::explain::span;
 use flotilla_frame::model::Measured;
 use flotilla_redis::Run;

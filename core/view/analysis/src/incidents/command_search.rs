@@ -3,9 +3,8 @@
 
 use super::command_text::{line, reply_text, values};
 use super::{Summary, ranked};
-use crate::command_log::commands::Command;
-use flotilla_cache::{Operation, RedisCommand};
 use flotilla_frame::cluster::key::Key;
+use flotilla_frame::commands::Command;
 use flotilla_frame::model::{LatestWrite, SentList, SentQuery, SentRow, SeriesView, Tone};
 use flotilla_types::Instant;
 use std::cmp::Reverse;
@@ -42,33 +41,15 @@ pub(super) fn find_in(text: &[u8], wanted: &[u8]) -> Match {
     matches.max().unwrap_or(Match::None)
 }
 
-impl Command {
-    /// Searches the values of the command's reply, even a lost one. RESP's length prefixes don't
-    /// match.
-    pub(super) fn find_in_reply(&self, wanted: &[u8]) -> Match {
-        let replies = self.reply.iter().chain(&self.result);
-        let likely = replies.filter(|reply| find_in(reply, wanted) > Match::None);
-        let found = likely
-            .flat_map(|reply| values(reply, usize::MAX))
-            .map(|value| find_in(value.as_bytes(), wanted));
-        found.max().unwrap_or(Match::None)
-    }
-
-    /// Tells whether the command, or a call of its script, names the key or flushes it.
-    pub fn is_about(&self, key: &Key) -> bool {
-        self.calls().chain([&self.words[..]]).any(|words| {
-            let may_flush = words
-                .first()
-                .and_then(|name| name.get(..5))
-                .is_some_and(|prefix| prefix.eq_ignore_ascii_case(b"flush"));
-            if !may_flush && !words.contains(&key.bytes) {
-                return false;
-            }
-            let mut command = RedisCommand::new(words.to_vec());
-            command.database = self.database;
-            key.is_in(&Operation::Redis(command))
-        })
-    }
+/// Searches the values of the command's reply, even a lost one. RESP's length prefixes don't
+/// match.
+pub(super) fn find_in_reply(command: &Command, wanted: &[u8]) -> Match {
+    let replies = command.reply.iter().chain(&command.result);
+    let likely = replies.filter(|reply| find_in(reply, wanted) > Match::None);
+    let found = likely
+        .flat_map(|reply| values(reply, usize::MAX))
+        .map(|value| find_in(value.as_bytes(), wanted));
+    found.max().unwrap_or(Match::None)
 }
 
 impl Summary {
@@ -154,7 +135,7 @@ impl Summary {
         let is_sender = [&connection.name, &connection.address]
             .iter()
             .any(|sender| sender.as_bytes() == wanted);
-        words.chain([command.find_in_reply(wanted)]).fold(
+        words.chain([find_in_reply(command, wanted)]).fold(
             if is_sender { Match::Whole } else { Match::None },
             Match::max,
         )

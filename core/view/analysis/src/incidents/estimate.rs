@@ -9,9 +9,9 @@
 use super::Summary;
 use super::cards::counted;
 use super::faults::{Fault, Kind};
-use crate::command_log::commands::Command;
 use bytes::Bytes;
 use flotilla_cache::FOUNDED;
+use flotilla_frame::commands::Command;
 use flotilla_frame::explain::span;
 use flotilla_frame::model::Waits;
 use flotilla_redis::{Family, Run, join_line};

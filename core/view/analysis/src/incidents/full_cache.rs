@@ -3,10 +3,10 @@
 
 use super::cards::rounded_size;
 use super::faults::{Fault, Kind};
-use crate::command_log::commands::{Command, Commands};
-use crate::command_log::{Record, What};
 use flotilla_cache::{Cache, CachedKey, EvictionPolicy, RemovalReason};
 use flotilla_frame::cluster::cache_limit::nearest_limit;
+use flotilla_frame::commands::{Command, Commands};
+use flotilla_frame::commands::{Record, What};
 use flotilla_frame::frame::stage::caches::newest_state;
 use flotilla_redis::Flag;
 use flotilla_sim::World;

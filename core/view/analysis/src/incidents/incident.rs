@@ -4,7 +4,7 @@
 use super::elections::{Campaign, Election};
 use super::faults::{Fault, Kind};
 use super::{Summary, ranked};
-use crate::command_log::commands::Command;
+use flotilla_frame::commands::Command;
 use flotilla_frame::model::{Affected, FindingGroup, SummaryView};
 use flotilla_redis::Family;
 use flotilla_sim::World;

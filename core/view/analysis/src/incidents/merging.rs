@@ -4,7 +4,6 @@
 use super::Summary;
 use super::faults::{Fault, Kind};
 use super::incident::{AFTERMATH, Incident};
-use crate::command_log::commands::Command;
 use flotilla_types::{Duration, Instant};
 
 /// The size in bytes from which a command or a reply can delay a server.
@@ -13,12 +12,6 @@ const LARGE: u64 = 1 << 20;
 const LARGE_FOR_LINK: u64 = 16 << 10;
 /// A large command does not explain more time than it needs at 5 MB/s.
 const BYTES_PER_MICROSECOND: u64 = 5;
-
-impl Command {
-    pub(super) fn largest_size(&self) -> u64 {
-        self.size.max(self.reply_size())
-    }
-}
 
 impl Summary {
     pub(super) fn merged(&self, mut faults: Vec<Fault>) -> Vec<Incident> {

@@ -1,8 +1,8 @@
 use super::Summary;
 use super::command_text::{line, reply_text};
 use super::faults::{Fault, Kind};
-use crate::command_log::commands::Command;
 use bytes::Bytes;
+use flotilla_frame::commands::Command;
 use flotilla_types::{Instant, NodeId};
 
 /// Only a real server needs time for a command.

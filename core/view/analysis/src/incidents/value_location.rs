@@ -1,12 +1,12 @@
 //! Finds where a value is at the end of a run, such as a job that moves between lists.
 
 use super::Summary;
-use super::command_search::{Match, find_in};
+use super::command_search::{Match, find_in, find_in_reply};
 use super::command_text::{MAX_CHARS, line};
-use crate::command_log::commands::Command;
 use bytes::Bytes;
 use flotilla_cache::{CachedKey, Operation, RedisCommand};
 use flotilla_frame::cluster::key::Key;
+use flotilla_frame::commands::Command;
 use flotilla_frame::explain::list;
 use flotilla_frame::explain::user_text::{code, phrases};
 use flotilla_frame::model::Phrase;
@@ -63,7 +63,7 @@ impl Summary {
         let taker = ids.last().copied().filter(|id| {
             let command = &self.commands.all[*id];
             command.writes
-                && command.find_in_reply(value.as_bytes()) == Match::Whole
+                && find_in_reply(command, value.as_bytes()) == Match::Whole
                 && self.commands.connections[command.connection]
                     .closed_at
                     .is_some()
@@ -96,7 +96,7 @@ impl Summary {
                 continue;
             }
 
-            let is_returned = command.find_in_reply(wanted) == Match::Whole;
+            let is_returned = find_in_reply(command, wanted) == Match::Whole;
             for words in command.calls().chain([&command.words[..]]) {
                 let keys = keys_of(command, words);
                 let mut arguments = words.iter().skip(1);

@@ -3,9 +3,10 @@
 
 use super::chain::Chain;
 use super::entries::{Change, Fate, Server, key_text};
+use crate::command_log::Progress;
 use crate::command_log::milestones::{Commit, Milestone, Standing};
-use crate::command_log::{Progress, What};
 use flotilla_cache::RemovalReason;
+use flotilla_frame::commands::What;
 use flotilla_frame::events::{event_id, event_step};
 use flotilla_frame::explain::{entries, explain, list, weight};
 use flotilla_frame::model::{ComparedEntry, Weight};

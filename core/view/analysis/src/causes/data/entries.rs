@@ -1,12 +1,13 @@
 //! Finds the entry that last changed a key, and what became of it on a server.
 
 use super::chain::Chain;
+use crate::command_log::Progress;
 use crate::command_log::milestones::{Milestone, Standing};
-use crate::command_log::{Progress, Record, What};
 use flotilla_cache::{Operation, RemovalReason, text};
 use flotilla_check::Contradiction;
 use flotilla_frame::cluster::key::Key;
 use flotilla_frame::cluster::written_at;
+use flotilla_frame::commands::{Record, What};
 use flotilla_frame::events::event_step;
 use flotilla_frame::explain::shorten::shorten;
 use flotilla_frame::explain::user_text::code;

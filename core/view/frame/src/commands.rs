@@ -3,16 +3,21 @@
 //! They come from the notes about connections that a real server adds to its recording, from
 //! simulated connections, or else from the direct requests of simulated clients. A command's id is
 //! its index in `Commands::all`. Commands and entries are matched by a digest of their words.
+//!
+//! `records.rs` reads from each step what was asked, answered and applied. This file joins those
+//! records to commands, by the rule in `entries.rs`.
 
 mod entries;
+mod records;
 mod sizes;
 
-use super::{AppliedEntry, Record, What};
+pub use records::{Applied, Reader, Record, What};
+
+use crate::cluster::key::Key;
+use crate::explain::cache::told;
 use crate::legacy;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Operation, Removed};
-use flotilla_frame::cluster::key::Key;
-use flotilla_frame::explain::cache::told;
+use flotilla_cache::{Answer, Operation, RedisCommand, Removed};
 use flotilla_redis::{Error, Flag, Run, blocking, find, number, split_line};
 use flotilla_replica::recording::{Note, ScriptRun, words_digest};
 use flotilla_replica::{ClientId, Event};
@@ -23,6 +28,9 @@ use flotilla_sim::{
 use flotilla_types::{Duration, Fingerprint, Index, Instant, NodeId, SmallMap};
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
+
+/// An index, and when a server first applied its entry.
+pub type AppliedEntry = (Index, Instant);
 
 /// The number of the pseudo-connection that holds a client's direct requests.
 const DIRECT_REQUESTS: u64 = u64::MAX;
@@ -152,16 +160,16 @@ impl Command {
         row(&self.words)
     }
 
-    pub(crate) fn is_script(&self) -> bool {
+    pub fn is_script(&self) -> bool {
         self.row().is_some_and(|row| row.name.starts_with("eval"))
     }
 
-    pub(crate) fn took(&self, now: Instant) -> Duration {
+    pub fn took(&self, now: Instant) -> Duration {
         self.ended.unwrap_or(now).max(self.sent).since(self.sent)
     }
 
     /// Tells whether the command ended without its client learning the outcome.
-    pub(crate) fn is_uncertain(&self) -> bool {
+    pub fn is_uncertain(&self) -> bool {
         self.ended.is_some()
             && self
                 .reply
@@ -170,7 +178,7 @@ impl Command {
     }
 
     /// Returns its reply if that is an error, or the first error in the reply to a transaction.
-    pub(crate) fn error(&self) -> Option<&[u8]> {
+    pub fn error(&self) -> Option<&[u8]> {
         // Walk through the lines of RESP. Skip the contents of strings, which could look like
         // errors. Each `2` is a CRLF.
         let mut rest = &self.reply.as_ref()?[..];
@@ -189,11 +197,11 @@ impl Command {
     }
 
     /// Returns the first word of its error: `OOM`.
-    pub(crate) fn code(&self) -> Option<&[u8]> {
+    pub fn code(&self) -> Option<&[u8]> {
         self.error()?.split(|byte| *byte == b' ').next()
     }
 
-    pub(crate) fn has_met_full_cache(&self) -> bool {
+    pub fn has_met_full_cache(&self) -> bool {
         self.code() == Some(b"OOM")
     }
 
@@ -207,15 +215,31 @@ impl Command {
         .collect()
     }
 
+    /// Tells whether the command, or a call of its script, names the key or flushes it.
+    pub fn is_about(&self, key: &Key) -> bool {
+        self.calls().chain([&self.words[..]]).any(|words| {
+            let may_flush = words
+                .first()
+                .and_then(|name| name.get(..5))
+                .is_some_and(|prefix| prefix.eq_ignore_ascii_case(b"flush"));
+            if !may_flush && !words.contains(&key.bytes) {
+                return false;
+            }
+            let mut command = RedisCommand::new(words.to_vec());
+            command.database = self.database;
+            key.is_in(&Operation::Redis(command))
+        })
+    }
+
     /// Returns the commands that a script has called.
-    pub(crate) fn calls(&self) -> impl Iterator<Item = &[Bytes]> {
+    pub fn calls(&self) -> impl Iterator<Item = &[Bytes]> {
         self.script.iter().flat_map(|(run, _)| run.calls())
     }
 }
 
 impl Commands {
     /// Returns the name of a command's connection, or else its address.
-    pub(crate) fn sender_of(&self, id: usize) -> &str {
+    pub fn sender_of(&self, id: usize) -> &str {
         let Connection { name, address, .. } = &self.connections[self.all[id].connection];
         if name.is_empty() { address } else { name }
     }
@@ -225,14 +249,14 @@ impl Commands {
         open.flat_map(|at| &self.connections[*at].unanswered)
     }
 
-    pub(crate) fn open_config_set(&self) -> Option<usize> {
+    pub fn open_config_set(&self) -> Option<usize> {
         self.unanswered().copied().find(|id| {
             matches!(&self.all[*id].words[..], [name, verb, ..]
                 if name.eq_ignore_ascii_case(b"config") && verb.eq_ignore_ascii_case(b"set"))
         })
     }
 
-    pub(crate) fn on_note(&mut self, world: &World, time: Instant, node: NodeId, note: Note<'_>) {
+    pub fn on_note(&mut self, world: &World, time: Instant, node: NodeId, note: Note<'_>) {
         if !self.noted.contains(&node) {
             self.noted.push(node);
         }
@@ -289,7 +313,7 @@ impl Commands {
 
     /// Updates the commands from a command log record. Connection traffic comes separately, through
     /// `on_step` or `on_note`. `world` is the state after the record's step.
-    pub(crate) fn on_record(&mut self, world: &World, record: Record) {
+    pub fn on_record(&mut self, world: &World, record: Record) {
         let time = record.time;
         let step = record.step();
         match record.what {
@@ -317,7 +341,7 @@ impl Commands {
 
     /// Follows a step's applied entries and connection traffic. Call it after `on_record` for that
     /// step.
-    pub(crate) fn on_step(&mut self, step: &Step) {
+    pub fn on_step(&mut self, step: &Step) {
         if let Some((id, at)) = &mut self.latest_write {
             for event in &step.events {
                 if let SimEventKind::Replica(Event::Applied { index, .. }) = event.kind
@@ -608,7 +632,7 @@ impl Commands {
 
     /// Returns the open commands that may explain a slow step: a script that ran for at least half
     /// of `took`, or else one command of each name whose cost grows with the data.
-    pub(crate) fn suspects(&self, took: Duration) -> Vec<usize> {
+    pub fn suspects(&self, took: Duration) -> Vec<usize> {
         let mut suspects: Vec<usize> = Vec::new();
 
         for &id in self

@@ -1,12 +1,12 @@
 //! Extracts records of requests, answers and applied entries from each step of a run. It parses no
 //! command, because it runs in every step.
 
+use crate::cluster::key::{Key, requests};
+use crate::events::{event_id, event_step};
 use bytes::Bytes;
 use flotilla_cache::{
     Answer, Command, Execution, Operation, Refusal, Removed, Sequence, SessionId,
 };
-use flotilla_frame::cluster::key::{Key, requests};
-use flotilla_frame::events::{event_id, event_step};
 use flotilla_replica::{ClientId, Event, RequestBody};
 use flotilla_sim::{
     Answered, ClientEvent, MessageId, Operation as Request, Payload, Place, SimEventKind, Step,

@@ -26,8 +26,13 @@ pub(super) fn of_operation(operation: &Operation) -> u64 {
 }
 
 impl Command {
+    /// Returns the size of the command or of its reply, whichever is larger.
+    pub fn largest_size(&self) -> u64 {
+        self.size.max(self.reply_size())
+    }
+
     /// Returns the original length of a reply that is one bulk string, and 0 for other replies.
-    pub(crate) fn reply_size(&self) -> u64 {
+    pub fn reply_size(&self) -> u64 {
         let head = self
             .reply
             .as_ref()

@@ -7,11 +7,9 @@
 //! connection's command, because its server may forward it later, or twice. A wrong match is
 //! corrected when a reply reveals it.
 
-use super::{Command, Commands, digest};
-use crate::command_log::AppliedEntry;
-use crate::command_log::records::Applied;
-use flotilla_frame::cluster::command_of;
-use flotilla_frame::cluster::key::requests;
+use super::{Applied, AppliedEntry, Command, Commands, digest};
+use crate::cluster::command_of;
+use crate::cluster::key::requests;
 use flotilla_redis::Flag;
 use flotilla_sim::{Payload, World};
 use flotilla_types::Instant;
