@@ -22,7 +22,7 @@ jobs:
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
       - uses: ./.github/actions/prepare
         with:
           cache: long-sweep
@@ -44,10 +44,10 @@ jobs:
       RUSTUP_TOOLCHAIN: stable
       CLONE: Zoë's files/flotilla-main (1)
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@v7
         with:
           path: ${{ env.CLONE }}
-      - uses: actions/setup-node@v6
+      - uses: actions/setup-node@v7
         with:
           node-version: 26
       - run: rustup toolchain install stable --profile minimal

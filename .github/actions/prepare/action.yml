@@ -13,7 +13,7 @@ runs:
       run: |
         rustup toolchain install "$RUSTUP_TOOLCHAIN" --profile minimal --target wasm32-unknown-unknown --component rustfmt,clippy
         echo "XTASK_TOOLS=$RUNNER_TEMP/tools" >> "$GITHUB_ENV"
-    - uses: actions/setup-node@v6
+    - uses: actions/setup-node@v7
       with:
         node-version: 26
     - uses: Swatinem/rust-cache@v2
