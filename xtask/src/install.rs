@@ -11,7 +11,8 @@ use crate::{files, job, system};
 
 pub(crate) const WASM_TARGET: &str = "wasm32-unknown-unknown";
 
-const WASM_PACK_VERSION: &str = "0.14.0";
+/// The version that is compiled if no prebuilt one can be had.
+const WASM_PACK_VERSION: &str = "0.15.2";
 
 /// The directory for installed tools. The tests of the server look for Redis and its clients there.
 const TOOLS: &str = "target/tools";
@@ -125,7 +126,7 @@ pub(crate) fn with_wasm_runner<'a>(sh: &Shell, test: Cmd<'a>) -> Result<Cmd<'a>>
 }
 
 pub(crate) fn prebuilt_wasm_pack(sh: &Shell) -> Option<PathBuf> {
-    prebuilt(sh, "wasm-pack", WASM_PACK_VERSION)
+    prebuilt(sh, "wasm-pack")
 }
 
 pub(crate) fn wasm_pack(sh: &Shell) -> Result<PathBuf> {
@@ -134,12 +135,12 @@ pub(crate) fn wasm_pack(sh: &Shell) -> Result<PathBuf> {
 
 /// Returns nextest if it can be had without compiling it, which takes longer than it saves.
 pub(crate) fn nextest(sh: &Shell) -> Option<PathBuf> {
-    prebuilt(sh, "cargo-nextest", "0.9.132")
+    prebuilt(sh, "cargo-nextest")
 }
 
-/// Returns the program on the path, or else this version from conda-forge.
-fn prebuilt(sh: &Shell, name: &str, version: &str) -> Option<PathBuf> {
-    on_path(&[name]).or_else(|| from_conda_forge(sh, &format!("{name}={version}"), name))
+/// Returns the program on the path, or else the newest version of conda-forge.
+fn prebuilt(sh: &Shell, name: &str) -> Option<PathBuf> {
+    on_path(&[name]).or_else(|| from_conda_forge(sh, name, name))
 }
 
 /// Installs a program with `cargo install`, unless it is there. It is not optimized, because it
