@@ -131,7 +131,7 @@ testWithConsoleErrors('a search ranks the page about a subject above mentions of
     'client failover': 'use/failover.html',
     evict: 'reference/eviction.html',
     failover: 'use/failover.html',
-    'feature level': 'reference/levels.html',
+    'feature level': 'operate/upgrade.html',
     'how to back up': 'operate/backup.html',
     install: 'start/install.html',
     kubernetes: 'deploy/index.html',

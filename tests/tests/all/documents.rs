@@ -310,14 +310,13 @@ fn the_manual_and_the_help_name_the_newest_level() {
     let level = Level::NEWEST;
     let release = flotilla_core::sim::Origin::CURRENT;
     let upgrade = include_str!("../../../docs/operate/upgrade.md");
-    let levels = include_str!("../../../docs/reference/levels.md");
     let scenarios = include_str!("../../../docs/experiment/scenarios.md");
     let setting = flotilla::settings::OWN.iter().find(|row| row.0 == "level");
     let (_, help) = setting.expect("it is a setting");
 
     for (text, before, expected) in [
         (upgrade, "config set level ", format!("{level}\n")),
-        (levels, "the newest level, ", format!("{level},")),
+        (upgrade, "the newest level, ", format!("{level},")),
         (scenarios, "flotilla = ", level.to_string()),
         (scenarios, "release = ", format!("\"{release}\"")),
         (help, "the newest level, ", format!("{level}.")),
