@@ -208,9 +208,7 @@ impl Checker {
                         ..
                     })) = sent
                     {
-                        // A server's request is shown as operations in the step that sends it.
-                        let server = world.server_of_request(*client, *id);
-                        let began = server.map(|_| step.time);
+                        let began = world.first_attempt_at(*client, *id);
                         self.history.on_sent(*client, began, apply);
                     }
                 }

@@ -41,7 +41,7 @@ pub use client::Client;
 pub use front_end::batcher::{Answered, Answers, Asked, Batcher, ReadKind, may_answer_locally};
 pub use front_end::connections::{
     Announcement, Caller, Closing, CommandNumber, ConnectionHost, ConnectionId, ConnectionOutput,
-    ConnectionState, Connections, ConnectionsConfig, Finished, Handled, OVERLOADED, Sent,
-    TrackingStats, transaction_undone,
+    ConnectionState, Connections, ConnectionsConfig, Finished, GIVES_UP_LEADER_AFTER, Handled,
+    OVERLOADED, Sent, TrackingStats, transaction_undone,
 };
 pub use front_end::large_answers::fit_response;

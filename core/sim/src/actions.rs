@@ -164,6 +164,7 @@ pub(super) fn act(world: &mut World, action: &Action) {
             world.enqueue(*client, [sent]);
         }
         Action::Send { client, .. }
+        | Action::Connect { client, .. }
         | Action::Close { client, .. }
         | Action::RunApplication { client, .. } => {
             world.act_on_connection(*client, action);
@@ -223,9 +224,10 @@ impl World {
     }
 
     fn cut(&mut self, cuts: Vec<(NodeId, NodeId)>) {
+        let now = self.now();
         let new_cuts = cuts
             .into_iter()
-            .filter(|(from, to)| self.network.cut(*from, *to))
+            .filter(|(from, to)| self.network.cut(*from, *to, now))
             .collect();
         self.record(Place::World, SimEventKind::NetworkCut { cuts: new_cuts });
     }

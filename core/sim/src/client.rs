@@ -102,6 +102,8 @@ pub struct Client {
     deferred: Option<List<Queued>>,
     in_flight: SmallMap<CallId, SentOperation>,
     pool: Pool,
+    /// When it last took an operation from its queue.
+    requested_at: Option<Instant>,
     last_answer: Option<Arc<Answered>>,
     answers: Answers,
     workload: Option<RunningWorkload>,
@@ -251,6 +253,7 @@ impl Client {
                 numbers: config.pool(),
                 ..Pool::default()
             },
+            requested_at: None,
             last_answer: None,
             answers: Answers::default(),
             workload: None,
@@ -420,6 +423,7 @@ impl Client {
             && !self.needs_connection()
             && let Some(queued) = self.queue.pop_front()
         {
+            self.requested_at = Some(now);
             let operation = &queued.operation;
             out.events.push(ClientEvent::Invoked(operation.clone()));
             let mut output = flotilla_client::Output::default();
@@ -480,6 +484,10 @@ impl Client {
         self.in_flight
             .insert(call, SentOperation { queued, invoked_at });
         call
+    }
+
+    pub(super) fn invoked_at(&self, call: CallId) -> Option<Instant> {
+        Some(self.in_flight.get(&call)?.invoked_at)
     }
 
     /// Ends operations that `show_invoked` began. Those without a result count as given up.
@@ -594,6 +602,12 @@ impl Client {
     #[must_use]
     pub fn target(&self) -> NodeId {
         self.protocol.target()
+    }
+
+    /// Returns when the client last began a queued operation. The action `send` queues none.
+    #[must_use]
+    pub fn requested_at(&self) -> Option<Instant> {
+        self.requested_at
     }
 
     #[must_use]

@@ -5,19 +5,22 @@
 //! its links and its pauses, and end with its process. Their requests to the cluster have the
 //! client's name.
 //!
-//! Start with `client_connections.rs` (one client and its server). `applications.rs` decides what
-//! to send, `scripts.rs` stands in for Lua, and `host.rs` for the rest of a real server.
+//! Start with `client_connections.rs` (one client and its server). `server_finder.rs` decides where
+//! to connect, and `applications.rs` what to send. `scripts.rs` stands in for Lua, and `host.rs`
+//! for the rest of a real server.
 
 mod applications;
 mod broken;
 mod client_connections;
 mod host;
 mod scripts;
+mod server_finder;
 
 pub(crate) use applications::WAITERS;
 use broken::BrokenConnections;
 pub(crate) use client_connections::ClientConnections;
 pub use scripts::CallList;
+pub use server_finder::ServerChoice;
 
 use crate::client::{Client, ClientOutput};
 use crate::network::{Address, MessageId, Payload};
@@ -106,6 +109,26 @@ impl World {
         self.connections.get(&client)?.server()
     }
 
+    /// Returns the server that the client's latest `connect` has chosen.
+    #[must_use]
+    pub fn server_choice(&self, client: ClientId) -> Option<ServerChoice> {
+        self.connections.get(&client)?.finder.choice
+    }
+
+    /// Returns the lines that a connection holds back while its client looks for a server. Returns
+    /// `None` at any other time.
+    #[must_use]
+    pub fn held_lines(&self, client: ClientId, connection: u32) -> Option<Vec<&str>> {
+        self.connections.get(&client)?.held(connection)
+    }
+
+    /// Tells whether a client's server has requests for it that it may still send or repeat.
+    #[must_use]
+    pub fn has_forwarded_requests(&self, client: ClientId) -> bool {
+        let connections = self.connections.get(&client);
+        connections.is_some_and(|all| all.has_requests())
+    }
+
     /// Tells whether the client's recent replies that a server took from a snapshot have this
     /// index. It is only an upper bound for their entries.
     #[must_use]
@@ -164,6 +187,14 @@ impl World {
     #[must_use]
     pub fn server_of_request(&self, client: ClientId, request: u64) -> Option<NodeId> {
         self.connections.get(&client)?.server_of_request(request)
+    }
+
+    /// Returns when a client's server first tried to send this request, which is when the request's
+    /// operations began. Returns `None` for a request of the client itself.
+    #[must_use]
+    pub fn first_attempt_at(&self, client: ClientId, request: u64) -> Option<Instant> {
+        let call = self.connections.get(&client)?.first_call_of(request)?;
+        self.clients[client.0 as usize - 1].invoked_at(call)
     }
 
     /// Sums up the writes of all clients that are connected to this server.
@@ -314,10 +345,6 @@ impl World {
         notices_by_server: &mut SmallMap<NodeId, Vec<Notice>>,
     ) -> ClientOutput {
         let now = self.now();
-        let server = self.server_of(id);
-        let all = self.connections.values();
-        let has_neighbors = all.filter(|other| other.server() == server).count() > 1;
-
         let mut out = ClientOutput::default();
         let Some(connections) = self.connections.get_mut(&id).map(Arc::make_mut) else {
             return out;
@@ -328,22 +355,52 @@ impl World {
         connections.follow_servers(now, &self.nodes, events);
         client.on_traffic(now, &events[seen..], &mut out);
         connections.send_pooled(now, &self.nodes, client, &mut out, events);
-        connections.hear_reports(now, &self.nodes, &self.network);
 
-        let notices = connections.server().map(|server| {
+        // A client that moves to another server is first served by its former one.
+        while self.serve_at_server(id, notices_by_server, &mut out) {}
+        out
+    }
+
+    /// Serves a client at its current server. Returns true if it has then dialed, and is to be
+    /// served again.
+    fn serve_at_server(
+        &mut self,
+        id: ClientId,
+        notices_by_server: &mut SmallMap<NodeId, Vec<Notice>>,
+        out: &mut ClientOutput,
+    ) -> bool {
+        let now = self.now();
+        let server = self.server_of(id);
+        let all = self.connections.values();
+        let has_neighbors = all.filter(|other| other.server() == server).count() > 1;
+        let notices = server.map(|server| {
             let node = &mut self.nodes[server.0 as usize - 1];
             &notices_by_server.get_or_insert_with(server, || take_notices(node))[..]
         });
         let notices = notices.unwrap_or_default();
+
+        let Some(connections) = self.connections.get_mut(&id).map(Arc::make_mut) else {
+            return false;
+        };
+        let client = &mut self.clients[id.0 as usize - 1];
+        let events = &mut self.connection_events;
+        let nodes = &self.nodes;
+        connections.hear_reports(now, nodes, &self.network);
         loop {
             let seen = events.len();
-            connections.advance(now, &self.nodes, notices, has_neighbors, events);
-            connections.send_requests(now, client, &mut out);
-            client.on_traffic(now, &events[seen..], &mut out);
-            if !connections.send_pooled(now, &self.nodes, client, &mut out, events) {
-                return out;
+            connections.advance(now, nodes, notices, has_neighbors, events);
+            let has_failed = connections.send_requests(now, nodes, &self.network, client, out);
+            client.on_traffic(now, &events[seen..], out);
+            let has_sent = connections.send_pooled(now, nodes, client, out, events);
+            if !has_sent && !has_failed {
+                break;
             }
         }
+
+        let seen = events.len();
+        let has_dialed = connections.dial(now, nodes, events);
+        client.on_traffic(now, &events[seen..], out);
+        has_dialed
     }
 
     /// Lets a replica report changed keys while any client of its server tracks.

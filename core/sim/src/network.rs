@@ -188,7 +188,8 @@ pub struct Network {
     links: SmallMap<(Address, Address), Link>,
     in_flight: NumberMap<Box<InFlight>>,
     sent: u64,
-    cuts: SmallSet<(NodeId, NodeId)>,
+    /// The links that are cut, and since when.
+    cuts: SmallMap<(NodeId, NodeId), Instant>,
     /// See `dialing.rs`.
     undialable: SmallSet<NodeId>,
     limits: Arc<Limits>,
@@ -246,7 +247,7 @@ impl Network {
             links,
             in_flight,
             sent: 0,
-            cuts: SmallSet::new(),
+            cuts: SmallMap::new(),
             undialable: SmallSet::new(),
             limits: Arc::default(),
             queues: Queues::default(),
@@ -535,15 +536,21 @@ impl Network {
     }
 
     /// Cuts one direction between two servers. Returns false if it was cut already.
-    pub fn cut(&mut self, from: NodeId, to: NodeId) -> bool {
-        self.cuts.insert((from, to))
+    pub fn cut(&mut self, from: NodeId, to: NodeId, now: Instant) -> bool {
+        let is_new = !self.cuts.contains_key(&(from, to));
+        self.cuts.get_or_insert_with((from, to), || now);
+        is_new
+    }
+
+    pub(crate) fn cut_since(&self, from: NodeId, to: NodeId) -> Option<Instant> {
+        self.cuts.get(&(from, to)).copied()
     }
 
     #[must_use]
     pub fn is_cut(&self, from: Address, to: Address) -> bool {
         match (from, to) {
             (Address::Node(from), Address::Node(to)) => {
-                self.cuts.contains(&(from, to))
+                self.cuts.contains_key(&(from, to))
                     || (from != to && self.is_undialable(from) && self.is_undialable(to))
             }
             _ => false,
@@ -551,19 +558,21 @@ impl Network {
     }
 
     pub fn cuts(&self) -> impl Iterator<Item = (NodeId, NodeId)> + '_ {
-        let unconnected = self.unconnected().filter(|cut| !self.cuts.contains(cut));
-        self.cuts.iter().copied().chain(unconnected)
+        let unconnected = self
+            .unconnected()
+            .filter(|cut| !self.cuts.contains_key(cut));
+        self.cuts.keys().copied().chain(unconnected)
     }
 
     /// Undoes one cut. Returns false if there was none.
     pub fn mend(&mut self, from: NodeId, to: NodeId) -> bool {
-        self.cuts.remove(&(from, to))
+        self.cuts.remove(&(from, to)).is_some()
     }
 
     /// Undoes all cuts and returns their number. All servers can be dialed again.
     pub fn heal(&mut self) -> usize {
         let cuts = self.cuts().count();
-        self.cuts = SmallSet::new();
+        self.cuts = SmallMap::new();
         self.undialable = SmallSet::new();
         cuts
     }

@@ -65,7 +65,7 @@ mod typescript {
 pub use action::{Action, DiskPart, Keep, ReadPath, TimedAction};
 pub(crate) use aliases::sent_value;
 pub use application::Application;
-pub use as_command::AsCommand;
+pub use as_command::{AsCommand, is_transaction};
 pub(crate) use cache_settings::set_cache_setting;
 pub use command_line::CommandLine;
 pub use exercise::{Answer, Exercise, Question, Task, own_actions};

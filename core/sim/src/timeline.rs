@@ -431,8 +431,14 @@ impl<O: Observer> Timeline<O> {
     /// Returns a replay of another branch, from the last step that both branches share.
     #[must_use]
     pub fn replay_branch(&self, branch: &Branch) -> Replay<O> {
+        self.replay_branch_from(branch, u64::MAX)
+    }
+
+    /// Like [`Timeline::replay_branch`], but starts after step `after` if that is earlier.
+    #[must_use]
+    pub fn replay_branch_from(&self, branch: &Branch, after: u64) -> Replay<O> {
         let (last_shared_step, _) = self.shared_with(branch);
-        let mut replay = self.replay_from(last_shared_step);
+        let mut replay = self.replay_from(last_shared_step.min(after));
         let world = &mut replay.moment.world;
         world.set_scenario(Arc::clone(&branch.scenario));
         replay

@@ -55,6 +55,7 @@ mod scripts;
 mod security;
 mod sentinel_port;
 mod settings;
+mod simulated_replies;
 mod sockets;
 mod stalls;
 mod tools;

@@ -213,6 +213,7 @@ impl Health {
                 }
                 Action::Ask { .. }
                 | Action::Send { .. }
+                | Action::Connect { .. }
                 | Action::Close { .. }
                 | Action::StopWorkload { .. } => {}
                 Action::TransferLeadership { .. } => {

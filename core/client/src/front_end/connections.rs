@@ -31,7 +31,7 @@ pub use host::{
 };
 pub use pending_command::transaction_undone;
 pub use pipeline::OVERLOADED;
-pub use sentinel::Announcement;
+pub use sentinel::{Announcement, GIVES_UP_LEADER_AFTER};
 pub use tracking::TrackingStats;
 
 use crate::front_end::batcher::Origin;

@@ -49,6 +49,7 @@ impl Action {
             | Action::SetLink { from, to, .. } => vec![from, to],
             Action::Read { node, .. }
             | Action::Send { node, .. }
+            | Action::Connect { node, .. }
             | Action::RunApplication { node, .. }
             | Action::TransferLeadership { to: node }
             | Action::AddServer { replaces: node, .. }

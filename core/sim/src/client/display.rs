@@ -2,7 +2,7 @@
 //! that the playground can show them. Recordings and simulated connections use this.
 
 use super::ClientEvent;
-use crate::scenario::{CommandLine, Operation, ReadPath};
+use crate::scenario::{AsCommand, CommandLine, Operation, ReadPath};
 use bytes::Bytes;
 use flotilla_cache::{Answer, Command, Found, Query, RedisCommand};
 use flotilla_client::{CallError, CallResult, Event, Reply};
@@ -69,8 +69,15 @@ pub fn operation(request: &flotilla_cache::Operation) -> Operation {
             let words = vec![Bytes::from_static(b"GET"), key.clone()];
             redis(&RedisCommand::new(words), ReadPath::Quorum)
         }
+        flotilla_cache::Operation::Unchanged {
+            database,
+            key,
+            seen,
+        } if let Ok(key) = str::from_utf8(key) => {
+            Operation::unchanged(key, (*database).into(), *seen)
+        }
         other => Operation::Other {
-            description: other.to_string(),
+            description: AsCommand(other).to_string(),
         },
     }
 }

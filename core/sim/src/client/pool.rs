@@ -110,6 +110,7 @@ impl Client {
         };
         self.pool.open.insert(idle, open);
         self.pool.is_used = true;
+        self.requested_at = Some(now);
         self.invoke(now, out);
         Some((idle, commands))
     }

@@ -1,7 +1,11 @@
 //! One client's connections, and the part of its server that serves them.
 
+mod dialing;
+
 use super::applications::{Move, Program};
+use super::broken::lacks_link;
 use super::host::Host;
+use super::server_finder::{ServerChoice, ServerFinder};
 use super::{BrokenConnections, ClosedBy, ConnectionEvent, Traffic};
 use crate::client::{Client, ClientOutput, display};
 use crate::network::{Address, Network};
@@ -9,6 +13,7 @@ use crate::node::Node;
 use crate::node::input_queue::PastPause;
 use crate::scenario::{Action, ReadPath, Scenario};
 use bytes::Bytes;
+use dialing::Dialing;
 use flotilla_cache::Notice;
 use flotilla_client::{
     Announcement, CallId, Closing, ConnectionId, ConnectionOutput, ConnectionState, Connections,
@@ -16,7 +21,7 @@ use flotilla_client::{
 };
 use flotilla_redis::split_line;
 use flotilla_replica::monitoring::ClientWrites;
-use flotilla_replica::{ClientId, Consistency, PeerReport, Response};
+use flotilla_replica::{ClientId, Consistency, PeerReport, Request, Response};
 use flotilla_types::{Duration, Index, Instant, NodeId, Rng, SmallMap, StableHash};
 
 /// [`Connections`] numbers its requests from here on, and a client that asks by itself from 1.
@@ -33,11 +38,8 @@ pub(crate) struct ClientConnections {
     has_reliable_links: bool,
     /// The seed of the run.
     seed: u64,
-    /// The server that the client insists on, even while it is down. With `None`, it takes the next
-    /// running one.
-    pinned_server: Option<NodeId>,
-    /// The server that the client connected to last.
-    last_server: Option<NodeId>,
+    pub(super) finder: ServerFinder,
+    dialing: Option<Dialing>,
     reads: Consistency,
     pub(super) request_timeout: Duration,
     serving: Option<Serving>,
@@ -102,6 +104,8 @@ enum Input {
     Closed(ConnectionId),
     Response(NodeId, Response),
     Disconnected(NodeId),
+    /// A request was not sent, because there is no connection to that server.
+    Unreachable(NodeId, Request),
     /// The start and the end of a long step of this server, on its clock.
     LongStep(Instant, Instant),
     LongStepOfPeer,
@@ -133,8 +137,8 @@ impl ClientConnections {
             rng: Rng::new(stream.finish()),
             has_reliable_links: scenario.has_reliable_links(),
             seed,
-            pinned_server: None,
-            last_server: None,
+            finder: ServerFinder::new(client),
+            dialing: None,
             reads: Consistency::Quorum,
             request_timeout: ConnectionsConfig::REQUEST_TIMEOUT,
             serving: None,
@@ -174,7 +178,18 @@ impl ClientConnections {
         if request < FIRST_REQUEST {
             return None;
         }
-        self.last_server
+        self.finder.last
+    }
+
+    /// Returns the first of the operations as which the client shows a request of its server.
+    pub(super) fn first_call_of(&self, request: u64) -> Option<CallId> {
+        self.shown.get(&request)?.first().copied()
+    }
+
+    /// Tells whether the server has commands of this client that it may still send to the cluster.
+    pub(super) fn has_requests(&self) -> bool {
+        let mut unread = self.serving.iter().flat_map(|serving| &serving.inputs);
+        !self.shown.is_empty() || unread.any(|input| matches!(input, Input::Commands(..)))
     }
 
     pub(super) fn state(&self, connection: u32) -> Option<ConnectionState> {
@@ -201,10 +216,21 @@ impl ClientConnections {
                 ..
             } => {
                 if self.serving.is_none() && !self.runs_application() {
-                    self.pinned_server = node;
+                    self.finder.pinned = node;
                 }
-                self.connect(nodes)?;
-                self.send(connection, split_lines(lines), events);
+                if self.must_dial() {
+                    self.hold(now, connection, lines.clone());
+                } else {
+                    self.connect(now, nodes)?;
+                    self.send(connection, split_lines(lines), events);
+                }
+            }
+            Action::Connect {
+                node: Some(node), ..
+            } if node_of(nodes, node).replica().is_none() => return Err(node),
+            Action::Connect { node, .. } => {
+                let choice = node.map_or(ServerChoice::Leader, ServerChoice::Server);
+                self.choose(now, choice, events);
             }
             Action::Close {
                 connection,
@@ -212,6 +238,7 @@ impl ClientConnections {
                 ..
             } => self.end_input(connection, events),
             Action::Close { connection, .. } => {
+                self.drop_held(connection);
                 self.close(now, connection, ClosedBy::Client, events);
             }
             Action::RunApplication {
@@ -222,7 +249,7 @@ impl ClientConnections {
                 ..
             } => {
                 if self.serving.is_none() {
-                    self.pinned_server = node;
+                    self.finder.pinned = node;
                     self.reads = consistency(path);
                     self.request_timeout = timeout;
                 }
@@ -310,7 +337,12 @@ impl ClientConnections {
             .serving
             .as_ref()
             .and_then(|serving| serving.broken.next_end());
-        of_programs.chain(of_server).chain(end).min()
+        let next_try = self.dialing.as_ref().map(|dialing| dialing.next_try);
+        of_programs
+            .chain(of_server)
+            .chain(end)
+            .chain(next_try)
+            .min()
     }
 
     pub(super) fn is_due(&self, now: Instant, nodes: &[Node], client: &Client) -> bool {
@@ -361,9 +393,7 @@ impl ClientConnections {
         if let Some(serving) = &self.serving
             && run_of(node_of(nodes, serving.server)) != Some(serving.run)
         {
-            for number in Vec::from_iter(serving.sockets.keys().copied()) {
-                self.close(now, number, ClosedBy::ServerDown, events);
-            }
+            self.close_all(now, ClosedBy::ServerDown, events);
             self.serving = None;
         }
 
@@ -413,7 +443,7 @@ impl ClientConnections {
             return;
         };
         match next {
-            Move::Send { .. } if self.connect(nodes).is_err() => {
+            Move::Send { .. } if self.connect(now, nodes).is_err() => {
                 if let Some(program) = self.programs.get_mut(&number) {
                     program.on_closed(now);
                 }
@@ -434,27 +464,18 @@ impl ClientConnections {
     }
 
     /// Connects to a server unless already connected. The error names a server that is down.
-    fn connect(&mut self, nodes: &[Node]) -> Result<(), NodeId> {
-        if self.serving.is_some() {
-            return Ok(());
+    fn connect(&mut self, now: Instant, nodes: &[Node]) -> Result<(), NodeId> {
+        if self.serving.is_none() {
+            let server = self.finder.find(now, nodes)?;
+            self.serve_at(server, nodes);
         }
+        Ok(())
+    }
 
-        // Ids count from 1, so a server's id is the index of the next one. Client n begins with
-        // server n.
-        let first = self
-            .last_server
-            .map_or(self.client.0 - 1, |last_server| last_server.0) as usize;
-        let next = nodes.iter().cycle().skip(first).take(nodes.len());
-        let mut allowed = next.filter(|node| {
-            self.pinned_server
-                .is_none_or(|pinned_server| pinned_server == node.id())
-        });
-        let Some((node, replica)) = allowed.find_map(|node| Some((node, node.replica()?))) else {
-            return Err(self
-                .pinned_server
-                .unwrap_or(nodes[first % nodes.len()].id()));
-        };
-
+    /// Sets up the server's side of the connections, at a server that runs.
+    fn serve_at(&mut self, server: NodeId, nodes: &[Node]) {
+        let node = node_of(nodes, server);
+        let replica = node.replica().expect("only a running server is found");
         let limits = replica.config().cache.clone();
         let mut config = ConnectionsConfig::new(node.id(), nodes.len() as u32, limits);
         config.client = self.client;
@@ -462,14 +483,18 @@ impl ClientConnections {
         config.request_timeout = self.request_timeout;
         config.has_reliable_links = self.has_reliable_links;
         config.has_tracking = true;
-        self.last_server = Some(node.id());
+        self.finder.last = Some(server);
         let mut connections = Connections::new(&config, Rng::new(self.rng.below(u64::MAX)));
         for server in nodes.iter().map(Node::id) {
-            connections.announce(server, announcement(server));
+            let announcement = Announcement {
+                has_sentinel_clients: self.finder.asks_sentinel(),
+                ..announcement(server)
+            };
+            connections.announce(server, announcement);
         }
 
         self.serving = Some(Serving {
-            server: node.id(),
+            server,
             run: node.runs(),
             connections,
             sockets: SmallMap::new(),
@@ -481,7 +506,6 @@ impl ClientConnections {
             next_reports: Instant::ZERO,
             broken: BrokenConnections::default(),
         });
-        Ok(())
     }
 
     fn event(&self, connection: u32, traffic: Traffic) -> ConnectionEvent {
@@ -498,7 +522,7 @@ impl ClientConnections {
         out: &mut ClientOutput,
         events: &mut Vec<ConnectionEvent>,
     ) -> bool {
-        if !client.needs_connection() || self.connect(nodes).is_err() {
+        if !client.needs_connection() || self.connect(now, nodes).is_err() {
             return false;
         }
         while let Some((number, commands)) = client.next_commands(now, out) {
@@ -583,6 +607,13 @@ impl ClientConnections {
         }
     }
 
+    fn close_all(&mut self, now: Instant, by: ClosedBy, events: &mut Vec<ConnectionEvent>) {
+        let sockets = self.serving.iter().flat_map(|own| own.sockets.keys());
+        for number in Vec::from_iter(sockets.copied()) {
+            self.close(now, number, by, events);
+        }
+    }
+
     /// Lets the server do all that it can, as the loop of a real one does. `notices` are those of
     /// its replica. `has_neighbors` says whether other clients use the same server.
     pub(super) fn advance(
@@ -626,6 +657,9 @@ impl ClientConnections {
                 Input::Ended(id) => connections.end_input(id),
                 Input::Closed(id) => connections.remove(id),
                 Input::Disconnected(server) => connections.on_disconnected(server_time, server),
+                Input::Unreachable(server, request) => {
+                    connections.on_unreachable(server_time, server, &request);
+                }
                 Input::LongStep(began, ended) => connections.on_step(began, ended),
                 Input::LongStepOfPeer => connections.on_long_step_of_peer(server_time),
                 Input::Response(from, response) => {
@@ -718,22 +752,17 @@ impl ClientConnections {
     }
 
     /// Sends the server's requests. The client shows what they ask as its operations, as in a
-    /// recording.
+    /// recording. Returns true if one could not be sent, so that the server must advance again.
     pub(super) fn send_requests(
         &mut self,
         now: Instant,
+        nodes: &[Node],
+        network: &Network,
         client: &mut Client,
         out: &mut ClientOutput,
-    ) {
-        let connections = self
-            .serving
-            .as_mut()
-            .map(|serving| &mut serving.connections);
-        let is_awaited = |id: u64| {
-            connections
-                .as_ref()
-                .is_some_and(|connections| connections.client().awaits(id))
-        };
+    ) -> bool {
+        let serving = self.serving.as_ref();
+        let is_awaited = |id: u64| serving.is_some_and(|own| own.connections.client().awaits(id));
 
         // A response that makes the server retry ends no operation.
         for response in self.responses.drain(..) {
@@ -750,20 +779,27 @@ impl ClientConnections {
             client.show_answered(now, calls, Vec::new(), true, out);
         }
 
-        let Some(connections) = connections else {
-            return;
+        let Some(serving) = &mut self.serving else {
+            return false;
         };
-        let events = connections.take_events().into_iter();
+        let events = serving.connections.take_events().into_iter();
         out.events
             .extend(events.filter_map(|event: Event| display::event(event)));
 
-        for (to, request) in connections.take_requests() {
+        let mut has_failed = false;
+        for (to, request) in serving.connections.take_requests() {
             self.shown.get_or_insert_with(request.id, || {
                 let operations = display::operations(&request.body).into_iter();
                 Vec::from_iter(operations.map(|operation| client.show_invoked(now, operation, out)))
             });
-            out.requests.push((to, request));
+            if lacks_link(now, network, serving.server, node_of(nodes, to)) {
+                serving.inputs.push(Input::Unreachable(to, request));
+                has_failed = true;
+            } else {
+                out.requests.push((to, request));
+            }
         }
+        has_failed
     }
 }
 

@@ -100,6 +100,10 @@ impl InputQueue {
         self.pause.is_some()
     }
 
+    pub(crate) fn paused_since(&self) -> Option<Instant> {
+        self.is_paused().then_some(self.paused_at)
+    }
+
     /// Tells whether the server is in a step that holds up its heartbeats.
     #[must_use]
     pub fn is_in_long_step(&self) -> bool {

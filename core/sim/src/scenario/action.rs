@@ -279,7 +279,15 @@ described! {
             lines: Vec<String>,
             /// Which of the client's connections; 1 if omitted.
             connection: u32 = 1,
-            /// The client's server, if it has none yet; any running server if omitted.
+            /// The client's server, if it has none yet. If omitted, that of its last `connect`, or
+            /// else any running server.
+            node: Option<NodeId> = None,
+        },
+        /// A client closes its connections, and opens one to this server, as it will from now on.
+        Connect {
+            client: ClientId,
+            /// If omitted, the leader: whenever the client has no connection, it asks Sentinel
+            /// until that names a running server. Its commands wait meanwhile.
             node: Option<NodeId> = None,
         },
         /// A client closes a connection.
@@ -510,6 +518,7 @@ impl Action {
     pub fn connected_client(&self) -> Option<ClientId> {
         match self {
             Action::Send { client, .. }
+            | Action::Connect { client, .. }
             | Action::Close { client, .. }
             | Action::RunApplication { client, .. } => Some(*client),
             _ => None,

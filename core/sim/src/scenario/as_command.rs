@@ -7,7 +7,9 @@
 use super::action::Action;
 use bytes::Bytes;
 use core::fmt::{Display, Formatter, Result};
-use flotilla_cache::{Condition, Expiry, Operation, Query, RedisCommand, TimeToLive, text};
+use flotilla_cache::{
+    Condition, Expiry, Operation, Query, RedisCommand, Scope, SubscriptionChange, TimeToLive, text,
+};
 
 /// How many requests of a batch are written out.
 const MAX_REQUESTS: usize = 3;
@@ -150,6 +152,9 @@ impl Display for AsCommand<'_> {
                 write!(f, "SCAN {} COUNT {limit}", after.0)
             }
             Operation::Read(query) => query.fmt(f),
+            Operation::Subscriptions(change) => subscriptions(f, change),
+            Operation::Unchanged { key, .. } => RedisCommand::new(command("WATCH", [key])).fmt(f),
+            Operation::Batch(all) if is_transaction(all) => transaction(f, all),
             Operation::Batch(all) => {
                 f.write_str("batch: ")?;
                 several(f, all)
@@ -158,6 +163,48 @@ impl Display for AsCommand<'_> {
             other => other.fmt(f),
         }
     }
+}
+
+/// Tells whether a batch is what MULTI and EXEC send. Only a scenario's verbs expect a version.
+#[must_use]
+pub fn is_transaction(batch: &[Operation]) -> bool {
+    let is_condition = |part: &Operation| {
+        matches!(
+            part,
+            Operation::Expect { .. } | Operation::CompareAndSwap { .. }
+        )
+    };
+    !batch.iter().any(is_condition)
+}
+
+/// Writes a transaction as its client sent it: `WATCH a; MULTI; INCR a; EXEC`.
+fn transaction(f: &mut Formatter<'_>, all: &[Operation]) -> Result {
+    let is_watch = |part: &&Operation| matches!(part, Operation::Unchanged { .. });
+    let (watches, queued) = all.split_at(all.iter().take_while(is_watch).count());
+    if !watches.is_empty() {
+        several(f, watches)?;
+        f.write_str("; ")?;
+    }
+    f.write_str("MULTI; ")?;
+    if !queued.is_empty() {
+        several(f, queued)?;
+        f.write_str("; ")?;
+    }
+    f.write_str("EXEC")
+}
+
+fn subscriptions(f: &mut Formatter<'_>, change: &SubscriptionChange) -> Result {
+    let (scope, verb) = match *change {
+        SubscriptionChange::Add { scope, .. } => (Some(scope), "SUBSCRIBE"),
+        SubscriptionChange::Remove { scope, .. } => (scope, "UNSUBSCRIBE"),
+        SubscriptionChange::End(_) => return f.write_str("end old subscriptions"),
+    };
+    f.write_str(match scope {
+        Some(Scope::Pattern) => "P",
+        Some(Scope::Shard) => "S",
+        Some(Scope::Channel) | None => "",
+    })?;
+    RedisCommand::new(command(verb, change.names())).fmt(f)
 }
 
 fn several(f: &mut Formatter<'_>, all: &[Operation]) -> Result {

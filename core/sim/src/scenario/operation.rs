@@ -617,6 +617,23 @@ impl From<&Operation> for flotilla_cache::Operation {
     }
 }
 
+impl Operation {
+    /// Returns the condition that a key is still as WATCH has seen it.
+    #[must_use]
+    pub fn unchanged(key: &str, database: u32, seen: Seen) -> Operation {
+        let (version, created) = match seen {
+            Seen::Version(version) => (Some(version), 0),
+            Seen::Absent(youngest) => (None, youngest.0),
+        };
+        Operation::Unchanged {
+            key: key.into(),
+            database,
+            version,
+            created,
+        }
+    }
+}
+
 impl core::fmt::Display for Operation {
     fn fmt(&self, f: &mut core::fmt::Formatter<'_>) -> core::fmt::Result {
         AsCommand(&self.into()).fmt(f)?;

@@ -224,6 +224,10 @@ impl Action {
                 lines.iter().try_for_each(|line| check_line(line))?;
                 node.map_or(Ok(()), |node| server("node", node))
             }
+            Action::Connect { client: id, node } => {
+                client(*id)?;
+                node.map_or(Ok(()), |node| server("node", node))
+            }
             Action::Close {
                 client: id,
                 connection,

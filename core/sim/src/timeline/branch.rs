@@ -39,6 +39,12 @@ impl Branch {
         Ok(Arc::make_mut(&mut self.scenario).actions.remove(index))
     }
 
+    /// Removes all actions after the first `count`.
+    pub fn truncate(&mut self, count: usize) {
+        self.ids.truncate(count);
+        Arc::make_mut(&mut self.scenario).actions.truncate(count);
+    }
+
     /// Puts a removed action back, maybe at another time: after all others of that time.
     ///
     /// # Errors

@@ -186,7 +186,7 @@ fn with_a_fault_each_command_gets_one_reply_from_either_source() {
         (Fault::LeaderTransfer, Source::Entry),
         (Fault::SkippedEntries, Source::Snapshot),
     ] {
-        let runs = (0..4).map(|seed| run(seed, Some(fault)));
+        let runs = (0..5).map(|seed| run(seed, Some(fault)));
         let sources = BTreeSet::from_iter(runs.flat_map(|outcome| outcome.sources));
         assert!(
             sources.is_superset(&[Source::Leader, local_source].into()),

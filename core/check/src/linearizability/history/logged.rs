@@ -221,12 +221,18 @@ impl History {
         let Some(writes) = &mut self.writes else {
             return;
         };
-        if writes.newest.get(&apply.session) < Some(&apply.sequence) {
+        let is_newest = writes.newest.get(&apply.session) < Some(&apply.sequence);
+        if is_newest {
             writes.newest.insert(apply.session, apply.sequence);
             if writes.newest.len() > MAX_WRITES {
                 writes.newest.pop_first();
             }
-            for (part, operation) in parts(apply) {
+        }
+
+        // A server may send a request for the first time after newer ones, if it had no connection
+        // for its first attempt.
+        for (part, operation) in parts(apply) {
+            if is_newest || began.is_some() && !writes.of_part.contains_key(&part) {
                 writes.send(client, began, part, operation);
             }
         }

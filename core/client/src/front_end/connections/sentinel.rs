@@ -31,7 +31,7 @@ use std::collections::BTreeMap;
 use substitute::Substitutes;
 
 /// After this many election timeouts without a leader, a server names a substitute.
-const GIVES_UP_LEADER_AFTER: u32 = 5;
+pub const GIVES_UP_LEADER_AFTER: u32 = 5;
 /// After this many, it closes connections. Clients that got its address before have connected by
 /// then.
 const CLOSES_AFTER: u32 = 10;

@@ -216,7 +216,7 @@ fn impossible_requests_are_refused_at_their_place() {
                   | ctions = [ { at = "2s", do = "batch", client = 1, operations = [{ do = "fly" }]
                   |                                                   ^
             { at = "2s", do = "batch", client = 1, operations = [{ do = "batch", operations = [{ do = "delete", key = "a" }] }] }
-                action 1: line 6, column 52: `operations` of `batch` is batch: DEL a, but must be requests other than a batch
+                action 1: line 6, column 52: `operations` of `batch` is MULTI; DEL a; EXEC, but must be requests other than a batch
                   | ctions = [ { at = "2s", do = "batch", client = 1, operations = [{ do = "batch",
                   |                                                   ^
             { at = "2s", do = "batch", client = 1, operations = [{ do = "get", key = "a", path = "lease" }] }
