@@ -38,6 +38,25 @@ impl Playground {
         to_js(&self.0.sequel(serde_wasm_bindgen::from_value(question)?))
     }
 
+    /// Starts the list of `crashMoments` for the crash that the steps follow. Returns false if that
+    /// has interrupted no command.
+    #[wasm_bindgen(js_name = beginCrashMoments)]
+    pub fn begin_crash_moments(&mut self) -> bool {
+        self.0.begin_crash_moments()
+    }
+
+    /// Continues to repeat the crash after each step of its command, and returns the rows so far.
+    #[wasm_bindgen(js_name = crashMoments, unchecked_return_type = "CrashMomentsView | undefined")]
+    pub fn crash_moments(&mut self, max_steps: u32) -> Result<JsValue, JsError> {
+        to_js(&self.0.crash_moments(u64::from(max_steps)))
+    }
+
+    /// Switches to the branch of a row of `crashMoments`, and rewinds to before the change.
+    #[wasm_bindgen(js_name = openCrashMoment, unchecked_return_type = "OpenedCrash")]
+    pub fn open_crash_moment(&mut self, place: usize) -> Result<JsValue, JsError> {
+        to_js(&self.0.open_crash_moment(place)?)
+    }
+
     /// Starts a search for the next or previous explained step, which `seekStep` performs.
     #[wasm_bindgen(js_name = beginStepSearch)]
     pub fn begin_step_search(

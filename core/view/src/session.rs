@@ -11,6 +11,7 @@
 //! - `connections.rs` has the clients' connections, and `transcript.rs` a client's prompt.
 //! - `stage.rs` has the keys in the drawing, and `key_history.rs` what happened to one of them.
 //! - `story.rs` has the steps of a scenario's story, and `walkthrough.rs` those of any run.
+//! - `crash_moments.rs` repeats a crash after each step of the command that it has interrupted.
 //! - `incidents.rs` has the run's incidents, and `exercise.rs` a student's task.
 //! - `checks.rs` has invariants, clients' requests and injected bugs.
 //! - `expectations.rs` says when the scenario's `[expect]` and its slow check apply.
@@ -46,6 +47,7 @@ mod checked_run;
 pub(super) mod checks;
 mod commands;
 mod connections;
+mod crash_moments;
 mod decision;
 mod diagnosis;
 mod event_log;
@@ -73,6 +75,7 @@ mod walkthrough;
 use branch_diff::BranchDiff;
 use branches::{Branches, name_for};
 use checked_run::CheckedRun;
+use crash_moments::CrashMoments;
 use event_log::EventLog;
 use exercise::OpenExercise;
 use frame_diff::FrameDiff;
@@ -96,6 +99,7 @@ pub struct Session {
     search: Option<Search>,
     /// The walkthrough of what follows the reader's actions.
     walkthrough: Option<Walkthrough>,
+    crash_moments: Option<CrashMoments>,
     known_steps: Option<KnownSteps>,
     step_search: Option<StepSearch>,
     branches: Branches,
@@ -131,6 +135,7 @@ impl Session {
             diagram: Diagram::default(),
             search: None,
             walkthrough: None,
+            crash_moments: None,
             known_steps: None,
             step_search: None,
             branches: Branches::default(),

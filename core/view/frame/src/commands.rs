@@ -5,12 +5,14 @@
 //! its index in `Commands::all`. Commands and entries are matched by a digest of their words.
 //!
 //! `records.rs` reads from each step what was asked, answered and applied. This file joins those
-//! records to commands, by the rule in `entries.rs`.
+//! records to commands, by the rule in `entries.rs`. `fate.rs` says what has become of one.
 
 mod entries;
+mod fate;
 mod records;
 mod sizes;
 
+pub use fate::{Effect, Seen};
 pub use records::{Applied, Reader, Record, What};
 
 use crate::cluster::key::Key;
@@ -35,7 +37,7 @@ pub type AppliedEntry = (Index, Instant);
 /// The number of the pseudo-connection that holds a client's direct requests.
 const DIRECT_REQUESTS: u64 = u64::MAX;
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Commands {
     /// All commands, in the order in which they were sent.
     pub all: Vec<Command>,
@@ -70,7 +72,7 @@ struct Sender {
     server_exits: usize,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Connection {
     pub name: String,
     pub address: String,
@@ -90,7 +92,7 @@ pub struct Connection {
     transaction: Option<Vec<usize>>,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Command {
     pub connection: usize,
     pub database: u8,
@@ -168,15 +170,6 @@ impl Command {
         self.ended.unwrap_or(now).max(self.sent).since(self.sent)
     }
 
-    /// Tells whether the command ended without its client learning the outcome.
-    pub fn is_uncertain(&self) -> bool {
-        self.ended.is_some()
-            && self
-                .reply
-                .as_ref()
-                .is_none_or(|reply| reply.starts_with(b"-UNCERTAIN"))
-    }
-
     /// Returns its reply if that is an error, or the first error in the reply to a transaction.
     pub fn error(&self) -> Option<&[u8]> {
         // Walk through the lines of RESP. Skip the contents of strings, which could look like
@@ -247,6 +240,17 @@ impl Commands {
     fn unanswered(&self) -> impl Iterator<Item = &usize> {
         let open = self.open.values();
         open.flat_map(|at| &self.connections[*at].unanswered)
+    }
+
+    pub(crate) fn has_open_transaction(&self) -> bool {
+        let mut open = self.open.values();
+        open.any(|at| self.connections[*at].transaction.is_some())
+    }
+
+    /// Tells whether a command is the latest one in an open transaction.
+    pub(crate) fn is_queued(&self, id: usize) -> bool {
+        let transaction = &self.connections[self.all[id].connection].transaction;
+        transaction.as_ref().and_then(|all| all.last()) == Some(&id)
     }
 
     pub fn open_config_set(&self) -> Option<usize> {
@@ -358,7 +362,7 @@ impl Commands {
         }
     }
 
-    fn on_traffic(&mut self, step: &Step, event: &ConnectionEvent) {
+    pub(crate) fn on_traffic(&mut self, step: &Step, event: &ConnectionEvent) {
         let time = step.time;
         let client = event.client;
         let number = event.connection;
@@ -603,7 +607,7 @@ impl Commands {
                 answer: Answer::Refused(refusal),
                 ..
             } => Some(format!("-{}\r\n", Error::from(refusal.clone()).0).into()),
-            other => Some(format!("+{}\r\n", told(other).0).into()),
+            _ => Some(format!("+{}\r\n", told(answer).0).into()),
         };
 
         let id = open.remove(position?)?;

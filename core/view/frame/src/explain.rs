@@ -29,6 +29,7 @@ pub mod server;
 pub mod shorten;
 mod stalls;
 pub(crate) mod start_check;
+pub mod transaction;
 pub mod user_text;
 pub mod world;
 

@@ -102,7 +102,7 @@ pub use server::{
     StickinessView, TimerView, VotesView,
 };
 pub use stage::{
-    AppliedBy, EventSubject, FoundKeys, KeyHistory, KeyHistoryRow, KeyName, StageCache,
+    AppliedBy, ClientKind, EventSubject, FoundKeys, KeyHistory, KeyHistoryRow, KeyName, StageCache,
     StageClient, StageCommit, StageEntry, StageKey, StageSnapshot, StageTable, StageValue,
     StageView, ValueState,
 };
@@ -119,9 +119,9 @@ pub use transcript::{
     Awaited, ConnectionsView, ForwardedMessage, OpenCommand, PromptState, TranscriptLine,
 };
 pub use walkthrough::{
-    CarriedSnapshot, MessageState, NeededEntry, NextExperiment, RecoveryStage, RemovedEntries,
-    RepairView, SequelView, SnapshotChunk, SnapshotRole, StepMajority, StepMessage, StepSnapshot,
-    StepSubject,
+    CarriedSnapshot, CrashMoment, CrashMomentsView, CrashOutcome, MessageState, NeededEntry,
+    NextExperiment, OpenedCrash, Pitfall, RecoveryStage, RemovedEntries, RepairView, RetryView,
+    SequelView, SnapshotChunk, SnapshotRole, StepMajority, StepMessage, StepSnapshot, StepSubject,
 };
 
 /// Declares types for the playground: camel case in JSON, and a TypeScript declaration if asked

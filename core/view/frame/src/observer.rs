@@ -3,6 +3,7 @@
 
 pub mod caption_context;
 pub mod causal_link;
+pub mod latest_commands;
 pub mod open_causes;
 pub mod open_requests;
 
@@ -10,6 +11,7 @@ use crate::frame::series::Series;
 use crate::frame::stage::Recent;
 use caption_context::Context;
 use flotilla_sim::{Observer, Step, World};
+use latest_commands::LatestCommands;
 use open_causes::OpenCauses;
 use open_requests::OpenRequests;
 
@@ -21,6 +23,7 @@ pub struct RunObserver {
     pub recent: Recent,
     pub context: Context,
     pub open_requests: OpenRequests,
+    pub latest_commands: LatestCommands,
 }
 
 impl Observer for RunObserver {
@@ -30,5 +33,6 @@ impl Observer for RunObserver {
         self.recent.observe(world, step);
         self.context.observe(world, step);
         self.open_requests.observe(world, step);
+        self.latest_commands.observe(world, step);
     }
 }

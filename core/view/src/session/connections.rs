@@ -18,7 +18,9 @@ impl Session {
         ConnectionsView {
             has_redis_commands: self.has_redis_commands(),
             prompts: prompts
-                .filter(|prompt| prompt.changed_at > 0 || prompt.server.is_some())
+                .filter(|prompt| {
+                    prompt.changed_at > 0 || prompt.server.is_some() || prompt.is_dialing
+                })
                 .collect(),
             forwarded: messages
                 .filter_map(|message| forwarded(world, message))

@@ -10,9 +10,11 @@ use flotilla_analysis::incidents::counted;
 use flotilla_check::{Contradiction, Outcome, Violation};
 use flotilla_frame::cluster::key::Key;
 use flotilla_frame::commands::{Record, What};
-use flotilla_frame::events::{event_id, event_step};
+use flotilla_frame::events::{event_id, event_step, split_event_id};
 use flotilla_frame::explain::user_text::unmark;
 use flotilla_frame::model::{Diagnosis, Finding, FindingGroup, KeyName};
+use flotilla_replica::ClientId;
+use flotilla_sim::{Place, SimEventKind, Traffic};
 use flotilla_types::SmallSet;
 
 /// The most wrong replies that a summary explains.
@@ -32,6 +34,10 @@ impl Session {
 
         let is_wrong = |reply: &&Reply<'_>| matches!(reply.verdict, Verdict::Contradicted(_));
         let asked = replies.iter().find(|reply| reply.event == event);
+        let asked = asked.or_else(|| {
+            let receiver = (!replies.is_empty()).then(|| self.reply_receiver(event))??;
+            replies.iter().rfind(|reply| reply.client == receiver)
+        });
         let reply = match (asked, failed.is_empty()) {
             (None, false) => replies.iter().find(is_wrong).or(replies.first()),
             _ => asked,
@@ -40,6 +46,24 @@ impl Session {
             Some(reply) => self.run().of_reply(reply, &failed),
             None => self.run().of_failure(&failed),
         }
+    }
+
+    /// Returns the client at which a reply arrives in this event, as a message or on a connection.
+    fn reply_receiver(&self, event: u64) -> Option<ClientId> {
+        let (number, position) = split_event_id(event)?;
+        let mut receiver = None;
+        self.timeline
+            .replay(number.checked_sub(1)?, number, &mut |_, step| {
+                let event = step.events.get(position);
+                receiver = event.and_then(|event| match (event.place, &event.kind) {
+                    (Place::Client(client), SimEventKind::Delivered { .. }) => Some(client),
+                    (_, SimEventKind::Connection(own)) => {
+                        matches!(own.traffic, Traffic::Reply(_)).then_some(own.client)
+                    }
+                    _ => None,
+                });
+            });
+        receiver
     }
 
     /// Explains the state of a key just after `step`. Returns `None` if no server runs then.

@@ -163,7 +163,7 @@ impl Session {
             view.client = Some(client.0);
             view.outcome = command.outcome(now);
             match row.answer.filter(|answer| answer.answered_at <= now) {
-                Some(answer) => view.reply = told(&answer.result).0,
+                Some(answer) => view.reply = told(answer).0,
                 None if first.time <= now => view.reply = "waits".into(),
                 None => {}
             }

@@ -4,11 +4,11 @@
 //! `transcript.rs` shows them in the client's prompt, between those on its connection.
 
 use super::Session;
-use flotilla_cache::{Answer, Found, Seen};
-use flotilla_client::transaction_undone;
+use flotilla_cache::{Answer, Found};
 use flotilla_frame::events::event_id;
+use flotilla_frame::explain::transaction::{encoded_error, encoded_reply};
 use flotilla_frame::model::{ExchangeView, PromptView, RedisCommandInfo};
-use flotilla_redis::{COMMANDS, Error, Flag, Run, Value, Version, find, split_line};
+use flotilla_redis::{COMMANDS, Flag, Run, find, split_line};
 use flotilla_replica::ClientId;
 use flotilla_sim::{
     Action, Answered, Cause, Client, ClientEvent, Operation, OperationResult, Place, SimEvent,
@@ -252,20 +252,8 @@ fn conditions(answered: &Answered) -> Vec<Operation> {
             ..
         } = &answered.result
     {
-        for (key, seen) in of.iter().zip(states) {
-            let (version, created) = match *seen {
-                Seen::Version(version) => (Some(version), 0),
-                Seen::Absent(youngest) => (None, youngest.0),
-            };
-            let key = key.clone();
-            let database = *database;
-            conditions.push(Operation::Unchanged {
-                key,
-                database,
-                version,
-                created,
-            });
-        }
+        let watched = of.iter().zip(states);
+        conditions.extend(watched.map(|(key, seen)| Operation::unchanged(key, *database, *seen)));
     }
     conditions
 }
@@ -274,9 +262,11 @@ fn conditions(answered: &Answered) -> Vec<Operation> {
 fn write_result(answered: &Answered, out: &mut Vec<u8>) {
     let text: &[u8] = match &answered.result {
         OperationResult::Applied { answer, .. } => {
-            return write_answer(&answered.operation, answer, out);
+            return out.extend(encoded_reply(&(&*answered.operation).into(), answer));
         }
-        OperationResult::Refused(refusal) => return write_error(Error::from(refusal.clone()), out),
+        OperationResult::Refused(refusal) => {
+            return out.extend(encoded_error(refusal.clone().into()));
+        }
         OperationResult::GivenUp {
             may_have_been_applied: true,
         } if answered.operation.writes() => {
@@ -288,48 +278,6 @@ fn write_result(answered: &Answered, out: &mut Vec<u8>) {
         }
     };
     out.extend_from_slice(text);
-}
-
-fn write_answer(operation: &Operation, answer: &Answer, out: &mut Vec<u8>) {
-    // The conditions from WATCH are part of the batch, but not of the client's transaction. They
-    // get no reply, and are not counted.
-    let watched = match operation {
-        Operation::Batch { operations } => operations
-            .iter()
-            .filter(|operation| matches!(operation, Operation::Unchanged { .. }))
-            .count(),
-        _ => 0,
-    };
-
-    match answer {
-        Answer::Reply(reply) => out.extend_from_slice(reply),
-        Answer::Refused(refusal) => write_error(Error::from(refusal.clone()), out),
-        Answer::Batch(answers) => {
-            out.extend_from_slice(format!("*{}\r\n", answers.len() - watched).as_bytes());
-            answers
-                .iter()
-                .for_each(|answer| write_answer(operation, answer, out));
-        }
-        Answer::BatchNotDone { answer, .. } if matches!(**answer, Answer::NotSwapped { .. }) => {
-            out.extend_from_slice(b"*-1\r\n");
-        }
-        Answer::BatchNotDone { at, answer } => {
-            let mut why = Vec::new();
-            write_answer(operation, answer, &mut why);
-            let number = (*at as usize + 1).saturating_sub(watched);
-            // Skip the `-` with which an encoded error begins.
-            let why = String::from_utf8_lossy(why.get(1..).unwrap_or_default());
-            let undone = transaction_undone(number, why.trim_end()).with_oom_of(&why);
-            write_error(undone, out);
-        }
-        Answer::AsExpected => {}
-        // WATCH and raising the level reply OK.
-        _ => out.extend_from_slice(b"+OK\r\n"),
-    }
-}
-
-fn write_error(error: Error, out: &mut Vec<u8>) {
-    out.extend_from_slice(&Value::from(error).encoded(Version::Resp2));
 }
 
 /// Returns the table of commands, for completion and help.

@@ -6,7 +6,9 @@ use flotilla_frame::cluster::command_of;
 use flotilla_frame::cluster::key::{Key, requests};
 use flotilla_frame::frame::stage::caches::{Caches, newest_state};
 use flotilla_frame::frame::{cache, stage};
-use flotilla_frame::model::{FoundKeys, KeyName, StageClient, StageKey, StageServer, StageView};
+use flotilla_frame::model::{
+    ClientKind, FoundKeys, KeyName, StageClient, StageKey, StageServer, StageView,
+};
 use flotilla_sim::{Client, Node};
 use flotilla_types::Index;
 
@@ -142,14 +144,20 @@ impl Session {
             .last_answer()
             .is_some_and(|answer| Some(answer.answered_at) < observer.recent.recreated);
 
+        let mut view = self
+            .prompt_on_stage(client)
+            .unwrap_or_else(|| stage::client(client, target));
+        // The requests of these clients are those that their server sends for them.
+        if world.runs_application(client.id()) || client.uses_pool() || world.is_replay() {
+            view.kind = view.kind.and(Some(ClientKind::Redis));
+        }
+
         StageClient {
             id: client.id().0,
             is_resting: client.is_resting(),
             is_of_old_cluster: has_old_reply && client.current().is_none(),
             lock: lock.and_then(|lock| observer.recent.lock(world, client, &Key::plain(lock))),
-            ..self
-                .prompt_on_stage(client)
-                .unwrap_or_else(|| stage::client(client, target))
+            ..view
         }
     }
 

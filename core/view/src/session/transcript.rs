@@ -16,11 +16,11 @@ use flotilla_frame::events::event_id;
 use flotilla_frame::explain::prompt as words;
 use flotilla_frame::model::{Awaited, OpenCommand, PromptState, TranscriptLine};
 use flotilla_frame::observer::caption_context::PROMPT;
-use flotilla_redis::{COMMANDS, Run, ServerCommand, blocking, split_line};
+use flotilla_redis::{COMMANDS, Run, ServerCommand, blocking, join_line, split_line};
 use flotilla_replica::{ClientId, Event as ReplicaEvent};
 use flotilla_sim::{
-    Action, Cause, Client, ClientEvent, ClosedBy, Node, Place, SimEvent, SimEventKind, Step,
-    Traffic, World,
+    Action, Cause, Client, ClientEvent, ClosedBy, Node, Place, ServerChoice, SimEvent,
+    SimEventKind, Step, Traffic, World,
 };
 use flotilla_types::{Duration, Index, Instant, NodeId};
 use std::collections::BTreeMap;
@@ -53,7 +53,11 @@ enum LineKind {
     Command(Command),
     Message(Output),
     Opened(NodeId),
-    Closed(String),
+    Closed {
+        note: String,
+        /// The connection's server, unless the client has closed it.
+        lost: Option<NodeId>,
+    },
     /// No server took this line.
     NotSent(String),
 }
@@ -105,7 +109,14 @@ impl Transcripts {
     /// Adds a step's traffic. `world` is the state after the step.
     pub(super) fn observe(&mut self, world: &World, step: &Step) {
         let (sender, inputs) = prompt_input(step).unzip();
-        // Each `Traffic::Sent` consumes one input. Those that remain reached no server.
+        // Each `Traffic::Sent` consumes one input. Those that remain reached no server, unless the
+        // client holds them back. It then sends them later, or just before these.
+        let sent = step.traffic().filter(|event| {
+            (Some(event.client), event.connection) == (sender, PROMPT)
+                && matches!(event.traffic, Traffic::Sent(_))
+        });
+        let sent = sent.count();
+        let inputs = inputs.filter(|inputs| sent <= inputs.len());
         let mut inputs = inputs.unwrap_or_default().into_iter();
         for event in step.traffic() {
             if event.connection == PROMPT {
@@ -113,7 +124,7 @@ impl Transcripts {
                 transcript.add(world, step, event.client, &event.traffic, &mut inputs);
             }
         }
-        if let Some(client) = sender {
+        if let Some(client) = sender.filter(|client| world.held_lines(*client, PROMPT).is_none()) {
             let lines = inputs.map(|input| Line {
                 step: step.number,
                 kind: LineKind::NotSent(input),
@@ -180,8 +191,10 @@ impl Transcript {
     ) {
         let kind = match traffic {
             Traffic::Opened { server, .. } => LineKind::Opened(*server),
-            Traffic::Sent(_) => LineKind::Command(Command {
-                input: inputs.next().unwrap_or_default(),
+            Traffic::Sent(words) => LineKind::Command(Command {
+                input: inputs
+                    .next()
+                    .unwrap_or_else(|| join_line(words.iter().map(|word| &word[..]))),
                 sent: step.time,
                 state: self.state(),
                 requests: Vec::new(),
@@ -214,7 +227,8 @@ impl Transcript {
                         reply: None,
                     });
                 }
-                LineKind::Closed(note)
+                let lost = self.server().filter(|_| *by != ClosedBy::Client);
+                LineKind::Closed { note, lost }
             }
             _ => return,
         };
@@ -242,17 +256,23 @@ impl Transcript {
         let state = lines.find_map(|line| match &line.kind {
             LineKind::Command(command) => Some(command.reply(u64::MAX)?.state),
             LineKind::Opened(_) => Some(ConnectionState::default()),
-            LineKind::Message(_) | LineKind::Closed(_) | LineKind::NotSent(_) => None,
+            LineKind::Message(_) | LineKind::Closed { .. } | LineKind::NotSent(_) => None,
         });
         state.unwrap_or_default()
     }
 
-    fn closing_note(&self, client: ClientId, by: ClosedBy, step: u64) -> String {
-        let server = self.0.iter().rev().find_map(|line| match line.kind {
-            LineKind::Opened(server) => Some(server.to_string()),
+    /// Returns the server of the latest connection.
+    fn server(&self) -> Option<NodeId> {
+        self.0.iter().rev().find_map(|line| match line.kind {
+            LineKind::Opened(server) => Some(server),
             _ => None,
-        });
-        let server = server.unwrap_or("The server".into());
+        })
+    }
+
+    fn closing_note(&self, client: ClientId, by: ClosedBy, step: u64) -> String {
+        let server = self
+            .server()
+            .map_or("The server".into(), |server| server.to_string());
         let cause = match by {
             ClosedBy::Client => format!("{client} closed the connection."),
             ClosedBy::ServerDown => format!("{server} is down, so the connection was closed."),
@@ -355,7 +375,7 @@ fn caption(client: ClientId, lines: &[Line], step: u64) -> Option<String> {
             _ if line.step != step => None,
             LineKind::Command(command) => Some(words::sends(client, &command.input)),
             LineKind::Message(output) => Some(words::message(client, &output.encoded)),
-            LineKind::Opened(_) | LineKind::Closed(_) | LineKind::NotSent(_) => None,
+            LineKind::Opened(_) | LineKind::Closed { .. } | LineKind::NotSent(_) => None,
         })
 }
 
@@ -388,6 +408,12 @@ impl Command {
     /// Returns whether the command, blocking or not, is still pending at this step.
     fn waits(&self, step: u64) -> bool {
         self.ended.as_ref().is_none_or(|end| end.step > step)
+    }
+
+    /// Tells whether its reply has left the connection subscribed.
+    fn is_listening(&self, step: u64) -> bool {
+        let reply = self.reply(step);
+        reply.is_some_and(|reply| is_subscribed(reply.state))
     }
 
     fn open_requests(&self, step: u64) -> usize {
@@ -467,10 +493,11 @@ impl Line {
                     reply.output.write_to(&mut line);
                     line.took = Some(reply.time.since(command.sent).0);
                 }
+                line.is_lost = !line.waits && line.output.is_none();
             }
             LineKind::Message(output) => output.write_to(&mut line),
             LineKind::Opened(server) => line.note = Some(format!("Connected to {server}.")),
-            LineKind::Closed(note) => line.note = Some(note.clone()),
+            LineKind::Closed { note, .. } => line.note = Some(note.clone()),
             LineKind::NotSent(input) => {
                 line.label = label(client, 0, "");
                 line.input = Some(input.clone());
@@ -532,22 +559,43 @@ impl Session {
         let state = state.unwrap_or_default();
 
         let command = waiting(connection_lines, step);
-        let is_busy = command.is_some_and(|command| !command.is_idle(step));
+        let held = world.held_lines(id, PROMPT);
+        let first_held = held.iter().flatten().next().map(|input| OpenCommand {
+            input: (*input).into(),
+            sent: world.now().0,
+            waits_for: Awaited::Server,
+        });
+        let is_busy = held.is_some() || command.is_some_and(|command| !command.is_idle(step));
         let is_listening = command.is_some() || is_subscribed(state);
         let now = self.timeline.cursor();
         let may_hear = |server| transcripts.may_wake(id, world.node(server), step, now);
         let changed_at =
             changed_at(connection_lines, step).max(self.log.exchanges.changed_at(id, step));
+        let mut latest = connection_lines.iter().rev();
+        let lost_server = latest.find_map(|line| match line.kind {
+            LineKind::Closed { lost, .. } => Some(lost),
+            LineKind::Opened(_) => Some(None),
+            LineKind::Command(_) | LineKind::Message(_) | LineKind::NotSent(_) => None,
+        });
+        let choice = world.server_choice(id);
+
         PromptState {
             client: id.0,
+            lost_server: lost_server.flatten().map(|server| server.0),
+            chosen_server: match choice {
+                Some(ServerChoice::Server(server)) => Some(server.0),
+                Some(ServerChoice::Leader) | None => None,
+            },
+            seeks_leader: choice == Some(ServerChoice::Leader),
+            is_dialing: held.is_some(),
             label: label_of(id, state),
             server: server.map(|server| server.0),
             is_subscribed: is_subscribed(state),
-            open: command.map(|command| OpenCommand {
+            open: first_held.or(command.map(|command| OpenCommand {
                 input: command.input.clone(),
                 sent: command.sent.0,
                 waits_for: command.awaited(step),
-            }),
+            })),
             expects_more: is_busy || (is_listening && server.is_some_and(may_hear)),
             changed_at,
             caption: caption(id, connection_lines, changed_at),

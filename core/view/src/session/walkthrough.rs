@@ -144,7 +144,7 @@ impl Session {
 
     /// Returns the simulator's step from which the run is read, in order to know the steps after
     /// `step`.
-    fn context_before(&self, step: u64) -> u64 {
+    pub(super) fn context_before(&self, step: u64) -> u64 {
         let reaction = reaction_time(self.timeline.world());
         let time = Instant(self.timeline.time_of(step).0.saturating_sub(reaction.0));
         let earlier = self.timeline.step_at(time).saturating_sub(1);

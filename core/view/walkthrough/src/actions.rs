@@ -50,7 +50,10 @@ pub(super) fn done_by_reader(action: &Action) -> Option<String> {
         Action::OrderMembers { .. } | Action::ChangeMembership { .. } => {
             "changed the members".into()
         }
-        _ => format!("sent {}", super::requests::command(action)?),
+        _ => match super::requests::command(action)? {
+            exec if exec.eq_ignore_ascii_case("EXEC") => "sent a transaction".into(),
+            command => format!("sent {command}"),
+        },
     })
 }
 

@@ -2,10 +2,11 @@
 //! all that it touched is known. A "moment" is one step of the simulator.
 
 use super::ending::{Ending, is_settled};
-use super::fact::{Fact, LatestWrite, Message};
+use super::fact::{Asked, Fact, LatestWrite, Message, Progress};
+use super::fates::{self, Fates, Interrupted, Outlook};
 use super::keys::WatchedKeys;
 use super::moment::running;
-use super::requests::Request;
+use super::requests::{Request, command};
 use super::step_draft::{Rank, StepDraft};
 use super::step_list::{ChosenStep, StepId};
 use super::subject::snapshots;
@@ -18,8 +19,8 @@ use flotilla_frame::explain::actions::label;
 use flotilla_frame::explain::sentence;
 use flotilla_frame::frame::stage::Recent;
 use flotilla_frame::model::{
-    KeyName, NextExperiment, RepairView, SequelView, StepSnapshot, StoryStepView, TourOffer,
-    TourSubject, TourView,
+    KeyName, NextExperiment, Pitfall, RepairView, RetryView, SequelView, StepSnapshot,
+    StoryStepView, TourOffer, TourSubject, TourView,
 };
 use flotilla_sim::{Action, Prevents, World};
 use flotilla_types::{Duration, Index, Instant};
@@ -49,6 +50,8 @@ pub struct Walkthrough {
     first_key: Option<String>,
     /// What the drawing showed when the walkthrough began.
     at_beginning: Option<Recent>,
+    /// The command that the latest followed crash has interrupted.
+    interrupted: Option<Interrupted>,
 }
 
 #[derive(Debug)]
@@ -66,6 +69,7 @@ struct FinalState {
     repairs: Vec<RepairView>,
     /// The requests and messages whose fate is not known yet.
     open: Vec<Fact>,
+    fates: Fates,
     expiry: Option<Fact>,
     tour: Vec<TourOffer>,
     latest_write: Option<LatestWrite>,
@@ -95,6 +99,8 @@ pub struct Outline {
     tour: TourView,
     can_continue: bool,
     experiments: Vec<NextExperiment>,
+    retry: Option<RetryView>,
+    pitfall: Option<Pitfall>,
 }
 
 /// Tells whether a fault is active that can take the cluster seconds to notice.
@@ -120,7 +126,13 @@ impl Walkthrough {
             stop: None,
             first_key: None,
             at_beginning: None,
+            interrupted: None,
         }
+    }
+
+    #[must_use]
+    pub fn interrupted(&self) -> Option<&Interrupted> {
+        self.interrupted.as_ref()
     }
 
     /// Reads at most `moments` moments. Returns true once all steps are known.
@@ -171,6 +183,14 @@ impl Walkthrough {
                 steps,
                 ..Start::at(&self.selector)
             };
+        }
+        let StepSelector {
+            replay, followed, ..
+        } = &self.selector;
+        if replay.world().actions_done() > done && followed.actions.contains(&(done + 1)) {
+            let latest = &replay.observer().latest_commands;
+            let interrupted = fates::interrupted(replay.world(), latest, followed);
+            self.interrupted = interrupted.or(self.interrupted.take());
         }
         if self.first_key.is_none() {
             self.first_key = self.selector.watched.requests.iter().find_map(Request::key);
@@ -223,8 +243,11 @@ impl Walkthrough {
             return;
         }
 
-        let mut catch_ups = self.selector.replay.observer().recent.catch_ups.all();
+        let observer = self.selector.replay.observer();
+        let mut catch_ups = observer.recent.catch_ups.all();
+        let mut commands = observer.latest_commands.all().flat_map(|own| &own.sent);
         let is_settled = !self.selector.watched.requests.iter().any(Request::is_busy)
+            && !commands.any(|sent| sent.seen.is_unknown() && sent.is_unresolved())
             && catch_ups.all(|(_, catch_up)| catch_up.ended.is_some())
             && is_settled(world, self.awaited);
         let has_reacted = world.now().since(last.id.time) >= reaction_time(world);
@@ -240,11 +263,26 @@ impl Walkthrough {
     fn current_state(&self) -> FinalState {
         let world = self.selector.world();
         let watched = &self.selector.watched;
-        let requests = watched
-            .requests
-            .iter()
-            .filter_map(|request| request.open_fact(world));
+        let first_step = self.selector.steps.all().first();
+        let outlook = Outlook {
+            world,
+            followed: &self.selector.followed,
+            since: first_step.map_or(world.now(), |step| step.id.time),
+        };
+        let fates = Fates::of(&self.selector.replay.observer().latest_commands, &outlook);
+
+        // A command's fate says all about it, except which logs have its entry.
+        let requests = watched.requests.iter();
+        let requests = requests.filter_map(|request| match request.open_fact(world)? {
+            Fact::IsOpen {
+                request: Asked { client, .. },
+                progress: Progress::Unanswered | Progress::Blocked | Progress::Committed(_),
+            } if fates.clients.contains(&client) && request.is_on_connection(world) => None,
+            open => Some(open),
+        });
+        let mut open = Vec::from_iter(requests);
         let messages = watched.messages.in_flight(world).map(Message::of);
+        open.extend(messages.map(Fact::IsInFlight));
 
         let failed = first_failures(&self.selector.checker);
         let failed_checks = failed.map(|violation| Fact::CheckHasFailed {
@@ -261,7 +299,8 @@ impl Walkthrough {
             trusted: caches.find_map(|fact| snapshots::of_fact(world, fact)),
             ending,
             repairs: repairs::all(world),
-            open: requests.chain(messages.map(Fact::IsInFlight)).collect(),
+            open,
+            fates,
             expiry: self.keys.next_expiry(world),
             tour: tour::offers(world),
             latest_write: answers::latest_write(world, &self.selector.followed),
@@ -300,7 +339,8 @@ impl Walkthrough {
 
         // An ending without bad news shares the last step, if that has the same moment.
         let id = StepId::after(&steps, end.time);
-        let shares_last_step = id.position > 0 && end.is_settled && end.failed_checks.is_empty();
+        let has_bad_news = !end.failed_checks.is_empty() || !end.fates.surprises.is_empty();
+        let shares_last_step = id.position > 0 && end.is_settled && !has_bad_news;
         if let Some(told) = answer {
             steps = told;
             ending.clear();
@@ -326,6 +366,8 @@ impl Walkthrough {
             },
             can_continue: matches!(stop, Stop::Bound) || is_waiting,
             experiments: end.experiments.clone(),
+            retry: end.fates.retry.clone(),
+            pitfall: end.fates.pitfall,
         })
     }
 
@@ -336,6 +378,7 @@ impl Walkthrough {
         let (mut facts, caches): (Vec<_>, Vec<_>) =
             caches.partition(|fact| matches!(fact, Fact::WrongData { .. }));
         facts.extend_from_slice(&end.failed_checks);
+        facts.extend_from_slice(&end.fates.surprises);
         facts.extend_from_slice(&end.ending.cluster);
 
         let has_absent = end.ending.cluster.len() > 1;
@@ -356,6 +399,7 @@ impl Walkthrough {
         facts.extend_from_slice(&end.open);
         facts.extend(self.selector.watched.messages.not_resent(began, read_until));
         facts.extend(caches);
+        facts.extend_from_slice(&end.fates.usual);
         facts.extend(end.expiry.clone());
         if matches!(stop, Stop::Bound) {
             facts.push(Fact::LookAheadEnds(end.time));
@@ -376,6 +420,9 @@ impl Walkthrough {
             rows: self.rows(&steps),
             steps,
             experiments: outline.experiments,
+            retry: outline.retry,
+            pitfall: outline.pitfall,
+            crashed: self.interrupted.as_ref().map(|command| command.server.0),
             key: self.first_key.clone(),
             repairs: outline.repairs,
             needs_rescue: outline.needs_rescue,
@@ -400,7 +447,10 @@ impl Walkthrough {
         let followed = &self.selector.followed;
         let scenario = self.selector.world().scenario();
         let numbers = followed.actions.iter();
-        let all = Vec::from_iter(numbers.map(|number| &scenario.actions[number - 1].action));
+        let mut all = Vec::from_iter(numbers.map(|number| &scenario.actions[number - 1].action));
+        if let [Action::Connect { .. }, _, ..] = all[..] {
+            all.remove(0);
+        }
 
         let together = actions::done_to_group(&all, self.selector.world());
         if let Some(done) = together.filter(|_| followed.are_own) {
@@ -426,6 +476,14 @@ impl Walkthrough {
                 snapshot @ Action::TakeSnapshot { .. },
                 restart @ Action::Restart { .. },
             ] => (snapshot, restart),
+            // Of several commands, a fault interrupts the last.
+            [first, .., last] if command(first).is_some() && command(last).is_none() => {
+                let mut commands = all.iter().filter(|action| command(action).is_some());
+                (*commands.next_back()?, last)
+            }
+            [.., exec @ Action::Send { .. }] if all.len() > 1 && is_transaction(&all) => {
+                (exec, exec)
+            }
             _ => (*all.first()?, *all.last()?),
         };
 
@@ -437,6 +495,16 @@ impl Walkthrough {
             _ => sentence(label(first)).trim_end_matches('.').into(),
         })
     }
+}
+
+/// Tells whether these actions send one transaction, from its MULTI or WATCH on.
+fn is_transaction(actions: &[&Action]) -> bool {
+    let name = |action: Option<&&Action>| {
+        let line = command(action?)?.to_ascii_uppercase();
+        line.split(' ').next().map(String::from)
+    };
+    matches!(name(actions.first()).as_deref(), Some("MULTI" | "WATCH"))
+        && name(actions.last()).as_deref() == Some("EXEC")
 }
 
 fn title_of_recovery(steps: &[ChosenStep]) -> Option<String> {

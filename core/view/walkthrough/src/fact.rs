@@ -4,10 +4,13 @@
 //! is about, and an oracle in the tests of `flotilla-view` checks it against the simulator. No
 //! other code writes a number, a server or a state into a step.
 
+use bytes::Bytes;
 use flotilla_cache::RemovalReason;
 use flotilla_check::Check;
 use flotilla_frame::cluster::connectivity::NoWinner;
+use flotilla_frame::commands::{Effect, Seen};
 use flotilla_frame::model::{KeyName, RecoveryPhase, TourSubject};
+use flotilla_frame::observer::latest_commands::{Abort, KeyValue, Published};
 use flotilla_replica::{ClientId, ReadObstacle, Work};
 use flotilla_sim::{
     Action, Address, LinkFault, MessageId, MessageKind, RetryReason, ServerFault, SimEvent,
@@ -213,6 +216,11 @@ pub enum Fact {
         client: ClientId,
         server: NodeId,
     },
+    /// The client holds its command back, until it has found a server to connect to.
+    SeeksServer {
+        client: ClientId,
+        asks_sentinel: bool,
+    },
     /// The client holds the request back until earlier ones are answered, or its pause ends.
     IsQueued {
         client: ClientId,
@@ -369,6 +377,24 @@ pub enum Fact {
         left: Duration,
     },
 
+    // What has become of a Redis client's command or subscription.
+    HasFate(Box<Fate>),
+    WasRepeated(Box<Repetition>),
+    /// The client's latest transaction has run none of its commands.
+    IsAborted {
+        client: ClientId,
+        why: Abort,
+    },
+    /// The client's latest transaction was under WATCH, and has ended without a result.
+    IsNotRetried(ClientId),
+    /// A subscriber has lost its connection, and has missed this many messages since.
+    MissesMessages {
+        client: ClientId,
+        count: usize,
+        first: Option<Published>,
+        is_subscribed: bool,
+    },
+
     // The ending.
     Leads {
         leader: NodeId,
@@ -426,6 +452,48 @@ pub enum Fact {
     LookAheadEnds(Instant),
     /// The run has answered a question of the tour.
     Answers(Box<TourAnswer>),
+}
+
+/// What a Redis client has seen of a command, and whether that has been applied.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Fate {
+    pub request: Asked,
+    pub sent: Instant,
+    pub writes: bool,
+    pub seen: Seen,
+    pub effect: Effect,
+    /// Whether it is a blocking command that has found no element.
+    pub is_blocked: bool,
+    /// The result that the client will never get, in RESP2.
+    pub lost_reply: Option<Bytes>,
+    /// Whether it removes an element, which then exists only in its reply.
+    pub pops: bool,
+}
+
+/// A write that its client has sent again, because it got no result.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Repetition {
+    pub request: Asked,
+    /// When each attempt was sent.
+    pub sent: Vec<Instant>,
+    /// The entries as which attempts were applied.
+    pub entries: Vec<Index>,
+    /// Whether no attempt is undecided.
+    pub is_final: bool,
+    /// The first result that was lost before the last attempt, in RESP2.
+    pub lost_reply: Option<Bytes>,
+    pub pops: bool,
+    pub change: Option<KeyChange>,
+    /// Whether the last attempt has failed on the key that the first one has created, as with NX.
+    pub finds_own_key: bool,
+}
+
+/// The value of a write's first key when the first attempt was sent, and now.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct KeyChange {
+    pub key: KeyName,
+    pub before: KeyValue,
+    pub now: KeyValue,
 }
 
 /// The outcome of one of the tour's experiments.

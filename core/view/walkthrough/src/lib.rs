@@ -10,9 +10,10 @@
 //! the text. `step_list.rs` merges the drafts of one moment, similar drafts and repetitions. The
 //! [`StepSelector`] does all that on a copy of the run, so looking ahead changes no history.
 //!
-//! Two modules use the chosen steps. `consequences.rs` lists those that follow an action, and its
+//! Several modules use the chosen steps. `consequences.rs` lists those that follow an action, and its
 //! outcome (`ending.rs`) with what to try next (`next_experiments.rs`, `tour.rs`).
-//! `answers.rs` shortens them for the tour. The session in `flotilla-view` goes to the next or
+//! `fates.rs` adds what has become of the Redis clients' commands, and `answers.rs` shortens the
+//! steps for the tour. `command_stages.rs` lists those of one command. The session in `flotilla-view` goes to the next or
 //! previous step.
 //!
 //! The simulator also calls the handling of one input a step. Here, that is a [`Moment`]. The tests
@@ -21,10 +22,12 @@
 mod actions;
 mod answers;
 mod caches;
+mod command_stages;
 mod consequences;
 mod ending;
 mod events;
 pub mod fact;
+mod fates;
 mod keys;
 mod messages;
 mod moment;
@@ -37,8 +40,10 @@ mod step_list;
 mod subject;
 mod tour;
 
+pub use command_stages::CommandStages;
 pub use consequences::Walkthrough;
 pub use fact::Fact;
+pub use fates::Interrupted;
 pub use step_list::StepId;
 pub use subject::Scene;
 

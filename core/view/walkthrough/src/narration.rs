@@ -2,11 +2,12 @@
 //! claim more than the fact does.
 //!
 //! This file has the one complete list of cases. Longer texts are in `servers.rs`, `requests.rs`,
-//! `messages.rs` and `ending.rs`, and `events.rs` adds to the captions of events. `tour.rs` has the
+//! `messages.rs`, `fates.rs` and `ending.rs`, and `events.rs` adds to the captions of events. `tour.rs` has the
 //! tour's own words.
 
 mod ending;
 mod events;
+mod fates;
 mod faults;
 mod messages;
 mod requests;
@@ -358,6 +359,15 @@ impl Fact {
             Fact::IsConnected { client, server } => {
                 Words::title(format!("{client} is connected to {server}"))
             }
+            Fact::SeeksServer {
+                client,
+                asks_sentinel: true,
+            } => Words::title(format!(
+                "The command waits in {client}, which asks Sentinel until that names a running server"
+            )),
+            Fact::SeeksServer { client, .. } => Words::title(format!(
+                "The command waits until {client} has connected to its new server"
+            )),
             Fact::IsQueued {
                 client,
                 is_paused: true,
@@ -520,6 +530,17 @@ impl Fact {
                 limit: (setting, limit),
             } => ending::removal(*server, *index, keys, *count, *why, setting, *limit),
             Fact::WillExpire { server, key, left } => ending::expiry(*server, key, *left),
+
+            Fact::HasFate(fate) => fates::fate(fate),
+            Fact::WasRepeated(repetition) => fates::repetition(repetition),
+            Fact::IsAborted { client, why } => fates::abort(*client, why),
+            Fact::IsNotRetried(client) => fates::no_retry(*client),
+            Fact::MissesMessages {
+                client,
+                count,
+                first,
+                is_subscribed,
+            } => fates::missed_messages(*client, *count, first.as_ref(), *is_subscribed),
 
             Fact::Leads {
                 leader,

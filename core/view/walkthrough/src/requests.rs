@@ -16,7 +16,9 @@ use client::Attempts;
 use flotilla_frame::cluster::key::Key;
 use flotilla_frame::observer::open_requests::{OpenWrite, WriteNumber};
 use flotilla_replica::ClientId;
-use flotilla_sim::{Action, Address, ClientEvent, Operation, Place, SimEventKind, World};
+use flotilla_sim::{
+    Action, Address, ClientEvent, ConnectionEvent, Operation, Place, SimEventKind, Traffic, World,
+};
 use flotilla_types::{Index, Instant, NodeId, Position};
 use std::sync::Arc;
 
@@ -69,11 +71,11 @@ enum Answer {
     Failure,
 }
 
-/// Returns the one command that an action sends, shortened for a title.
+/// Returns the last command that an action sends, shortened for a title.
 pub(super) fn command(action: &Action) -> Option<String> {
     match action {
         Action::Ask { operation, .. } => Some(shortened(&operation.to_string())),
-        Action::Send { lines, .. } if lines.len() == 1 => Some(shortened(&lines[0])),
+        Action::Send { lines, .. } => Some(shortened(lines.last()?)),
         _ => None,
     }
 }
@@ -114,8 +116,8 @@ impl Request {
         }
     }
 
-    /// Starts to follow an action's request. Returns `None` unless the action has sent a single
-    /// request.
+    /// Starts to follow an action's request, or the last of its commands. Returns `None` for an
+    /// action that sends neither, or a whole workload.
     pub fn of_action(moment: &Moment, action: &Action, interest: Interest) -> Option<Request> {
         let (client, source) = match *action {
             Action::Ask { client, .. } => {
@@ -125,10 +127,17 @@ impl Request {
             }
             Action::Send {
                 client, connection, ..
-            } if moment.step.traffic().next().is_some() => {
+            } => {
+                let is_sent = |event: &&ConnectionEvent| {
+                    (event.client, event.connection) == (client, connection)
+                        && matches!(event.traffic, Traffic::Sent(_))
+                };
+                let sent = moment.step.traffic().filter(is_sent).count();
+                let held = moment.world.held_lines(client, connection);
+                let earlier = (sent + held.map_or(0, |lines| lines.len())).checked_sub(1)?;
                 let source = Source::Connection {
                     number: connection,
-                    ahead: moment.open_requests.unanswered(client, connection).count(),
+                    ahead: moment.open_requests.unanswered(client, connection).count() + earlier,
                 };
                 (client, source)
             }
@@ -198,6 +207,13 @@ impl Request {
     /// Tells whether it is followed only because it was open at an action. See [`Request::adopt`].
     pub fn is_adopted(&self) -> bool {
         self.label.interest == Interest::Adopted
+    }
+
+    /// Tells whether a server sends the request for one of its client's connections.
+    pub fn is_on_connection(&self, world: &World) -> bool {
+        let server = |id| world.server_of_request(self.label.client, id);
+        matches!(self.source, Source::Connection { .. })
+            || self.attempts.request().and_then(server).is_some()
     }
 
     /// Tells whether it is a write whose client still waits.
@@ -271,7 +287,10 @@ impl Request {
         let client = &world.clients()[self.label.client.0 as usize - 1];
         match self.source {
             Source::Client { .. } => client.in_flight() + client.queued() > 0,
-            Source::Connection { number, .. } => world.connection(client.id(), number).is_some(),
+            Source::Connection { number, .. } => {
+                world.connection(client.id(), number).is_some()
+                    || world.held_lines(client.id(), number).is_some()
+            }
         }
     }
 
@@ -303,6 +322,11 @@ impl Request {
                 _ => None,
             };
             drafts.extend(draft);
+        }
+
+        // A command that was held back ends with its client's attempt to connect.
+        if matches!(self.source, Source::Connection { .. }) && !self.is_awaited(moment.world) {
+            self.answer.get_or_insert(Answer::Failure);
         }
 
         drafts.extend(appended);

@@ -16,6 +16,7 @@ use super::fact::{
     Asked, CommitCause, Content, ElectionCause, Entries, Fact, Majorities, Message, Progress,
     StepDownCause,
 };
+use flotilla_frame::commands::Effect;
 use flotilla_frame::explain::actions::place_and_marker;
 use flotilla_frame::model::{
     KeyName, NeededEntry, RecoveryStage, StepMajority, StepSubject, TourSubject,
@@ -252,8 +253,26 @@ impl SubjectBuilder {
                 server,
                 index,
             } => self.client(*client).server(*server).entry(*index),
-            Fact::IsQueued { client, .. } | Fact::GetsSession { client, .. } => {
-                self.client(*client)
+            Fact::GetsSession { client, via } => self.client(*client).servers(via.as_slice()),
+            Fact::IsQueued { client, .. }
+            | Fact::SeeksServer { client, .. }
+            | Fact::IsAborted { client, .. }
+            | Fact::IsNotRetried(client) => self.client(*client),
+            Fact::HasFate(fate) => {
+                if let Effect::Applied(index) = fate.effect {
+                    self.entry(index);
+                }
+                self.client(fate.request.client).keys_of(&fate.request)
+            }
+            Fact::WasRepeated(repetition) => {
+                for index in &repetition.entries {
+                    self.entry(*index);
+                }
+                self.keys_of(&repetition.request)
+            }
+            Fact::MissesMessages { client, first, .. } => {
+                let index = first.as_ref().map_or(Index::ZERO, |first| first.index);
+                self.client(*client).entry(index)
             }
             Fact::Retries {
                 request, message, ..

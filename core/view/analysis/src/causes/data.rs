@@ -72,7 +72,7 @@ impl Reply<'_> {
     }
 
     fn text(&self) -> String {
-        shorten(&told(&self.answered.result).0, MAX_REPLY_CHARS)
+        shorten(&told(self.answered).0, MAX_REPLY_CHARS)
     }
 
     fn operation(&self) -> Operation {
@@ -177,10 +177,18 @@ impl Run<'_> {
                 symptom
             }
             (_, found) => {
-                let symptom = match found {
+                let last_change = found.as_ref().map_or(0, |(change, _)| change.first.event);
+                let mut symptom = match found {
                     Some((change, fate)) => chain.follow(&server, &change, fate),
                     None => chain.follow_unwritten(&server),
                 };
+                if !is_wrong
+                    && !is_abnormal
+                    && let [key] = &keys[..]
+                {
+                    let unapplied = chain.follow_unapplied(key, last_change, reply.answered);
+                    symptom.extend(unapplied.map(|sentence| format!(". {sentence}")));
+                }
                 match &own {
                     Some(own) => chain.add_application(own, own.first_node, own.first),
                     None => chain.add_read(&server, read, reply),

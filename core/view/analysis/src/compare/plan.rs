@@ -100,6 +100,7 @@ pub(super) fn is_of_client(action: &Action) -> bool {
                 | Action::PauseClient { .. }
                 | Action::RestClient { .. }
                 | Action::WakeClient { .. }
+                | Action::Connect { .. }
                 | Action::Close { .. }
         )
 }

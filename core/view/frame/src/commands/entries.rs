@@ -7,10 +7,11 @@
 //! connection's command, because its server may forward it later, or twice. A wrong match is
 //! corrected when a reply reveals it.
 
-use super::{Applied, AppliedEntry, Command, Commands, digest};
+use super::{Applied, AppliedEntry, Command, Commands, Connection, digest};
 use crate::cluster::command_of;
 use crate::cluster::key::requests;
 use flotilla_redis::Flag;
+use flotilla_replica::ClientId;
 use flotilla_sim::{Payload, World};
 use flotilla_types::Instant;
 use std::collections::BTreeSet;
@@ -20,23 +21,6 @@ use std::mem::swap;
 const MAX_EQUAL: usize = 256;
 
 impl Command {
-    /// Tells whether it is a write that has ended without a reply by this time.
-    pub fn is_lost(&self, now: Instant) -> bool {
-        self.writes && self.is_uncertain() && self.ended.is_some_and(|ended| ended <= now)
-    }
-
-    /// Says what is known at this time of its entry: `entry 13`, `never applied`.
-    pub fn outcome(&self, now: Instant) -> String {
-        let entry = self.entry.filter(|(_, applied_at)| *applied_at <= now);
-        match (entry, self.is_lost(now)) {
-            (Some((index, _)), false) => format!("entry {index}"),
-            (Some((index, _)), true) => format!("entry {index}: applied, reply lost"),
-            (None, true) if self.is_settled && self.entry.is_none() => "never applied".into(),
-            (None, true) => "not applied so far".into(),
-            (None, false) => String::new(),
-        }
-    }
-
     /// Tells whether the result of the command's entry begins with `reply`. A recording may have
     /// only the start of a reply.
     pub(super) fn has_result(&self, reply: &[u8]) -> bool {
@@ -127,17 +111,18 @@ impl Commands {
             .origin
             .map(|origin| self.sender(origin.client.0, origin.step));
         // A connection ends with its server's process. Direct requests outlive it, so for them only
-        // the client must match.
+        // the client must match. No request carries a command that was sent after it.
+        let sent_at = applied.origin.map(|origin| origin.time);
         let mut candidates =
             with_digest(&self.unapplied, digest(&applied.operation)).filter(|id| {
                 let candidate = connection(id);
-                sender.is_none_or(|sender| {
+                let is_of_sender = sender.is_none_or(|sender| {
                     sender == candidate.sender
                         || (candidate.is_client && sender.client == candidate.sender.client)
-                })
+                });
+                is_of_sender && sent_at.is_none_or(|sent_at| self.all[*id].sent <= sent_at)
             });
 
-        let sent_at = applied.origin.map(|origin| origin.time);
         let is_exact_match =
             |id: &usize| connection(id).is_client && Some(self.all[*id].sent) == sent_at;
         let mut open = candidates
@@ -196,12 +181,26 @@ impl Commands {
             still_possible(world)
         };
         let Some((since, in_log)) = limit else { return };
-        self.unsettled.retain(|id| {
-            let command = &mut self.all[*id];
+        for id in std::mem::take(&mut self.unsettled) {
+            let command = &self.all[id];
             let ended_earlier = command.ended.is_none_or(|ended| ended < since);
-            command.is_settled = ended_earlier && !in_log.contains(&command.digest);
-            !command.is_settled
-        });
+            if ended_earlier && !in_log.contains(&command.digest) && !self.is_held(world, command) {
+                self.all[id].is_settled = true;
+            } else {
+                self.unsettled.push(id);
+            }
+        }
+    }
+
+    /// Tells whether a server that still runs may yet send the command of a closed connection.
+    fn is_held(&self, world: &World, command: &Command) -> bool {
+        let Connection {
+            sender, is_client, ..
+        } = self.connections[command.connection];
+        command.reply.is_none()
+            && !is_client
+            && sender == self.sender(sender.client, u64::MAX)
+            && world.has_forwarded_requests(ClientId(sender.client))
     }
 }
 

@@ -3,6 +3,7 @@
 
 use crate::cluster::key::{Key, requests};
 use crate::events::{event_id, event_step};
+use crate::explain::transaction::encoded_reply;
 use bytes::Bytes;
 use flotilla_cache::{
     Answer, Command, Execution, Operation, Refusal, Removed, Sequence, SessionId,
@@ -12,7 +13,7 @@ use flotilla_sim::{
     Answered, ClientEvent, MessageId, Operation as Request, Payload, Place, SimEventKind, Step,
     World,
 };
-use flotilla_types::{Index, Instant, NodeId};
+use flotilla_types::{Index, Instant, NodeId, SmallSet};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
@@ -49,6 +50,8 @@ pub struct Applied {
     pub reply: Option<Bytes>,
     pub is_refused: bool,
     pub has_met_full_cache: bool,
+    /// The key under WATCH whose change has aborted this transaction.
+    pub changed_key: Option<Key>,
 }
 
 /// Who sent a request, and when for the first time. In a recording, server N counts as client N.
@@ -59,14 +62,28 @@ pub struct Origin {
     pub time: Instant,
 }
 
-#[derive(Debug, Default)]
+#[derive(Clone, Debug, Default)]
 pub struct Reader {
+    /// The only client whose requests get an origin, if not all do.
+    client: Option<ClientId>,
     /// The newest entry that a server has applied.
     newest: Index,
     origins: BTreeMap<(SessionId, Sequence), Origin>,
+    /// The requests of `client` that no server has applied.
+    unapplied: SmallSet<(SessionId, Sequence)>,
 }
 
 impl Reader {
+    /// Creates a reader that knows the origin only of one client's requests. It also reports one of
+    /// those at an index that has had another entry, as after a loss of data.
+    #[must_use]
+    pub fn of_client(client: ClientId) -> Reader {
+        Reader {
+            client: Some(client),
+            ..Reader::default()
+        }
+    }
+
     /// Passes each record of a step to `emit`. `world` is the state after the step.
     pub fn read(&mut self, world: &World, step: &Step, mut emit: impl FnMut(Record)) {
         let newest_before = self.newest;
@@ -97,7 +114,7 @@ impl Reader {
                         command,
                         taken,
                     }),
-                ) if *index > newest_before => {
+                ) if self.take_unapplied(command) || *index > newest_before => {
                     self.newest = self.newest.max(*index);
                     if *taken == Execution::Done {
                         self.on_entry(world, node, command, |applied| {
@@ -125,7 +142,7 @@ impl Reader {
                         add(What::Disconnected(node.id()));
                     }
                 }
-                (_, SimEventKind::ClusterRecreated { .. }) => *self = Reader::default(),
+                (_, SimEventKind::ClusterRecreated { .. }) => self.forget_after(0, Index::ZERO),
                 _ => {}
             }
         }
@@ -137,14 +154,23 @@ impl Reader {
         self.origins.retain(|_, origin| origin.step <= step);
     }
 
+    /// Tells whether an entry has a request of `client` that is applied for the first time.
+    fn take_unapplied(&mut self, entry: &Command) -> bool {
+        matches!(entry, Command::Apply(apply)
+            if self.unapplied.remove(&(apply.session, apply.sequence)))
+    }
+
     fn on_sent(&mut self, world: &World, message: MessageId, origin: Origin) {
         if let Some(Payload::Request(request)) =
             world.network().get(message).map(|sent| &sent.payload)
+            && self.client.is_none_or(|client| client == origin.client)
             && let RequestBody::Command(Command::Apply(apply)) = &request.body
         {
-            self.origins
-                .entry((apply.session, apply.sequence))
-                .or_insert(origin);
+            let number = (apply.session, apply.sequence);
+            if self.client.is_some() && !self.origins.contains_key(&number) {
+                self.unapplied.insert(number);
+            }
+            self.origins.entry(number).or_insert(origin);
         }
         if self.origins.len() > 2 * RETAINED_ORIGINS {
             let mut steps = Vec::from_iter(self.origins.values().map(|origin| origin.step));
@@ -184,6 +210,7 @@ impl Reader {
                 origin: self.origins.get(&(apply.session, apply.sequence)).copied(),
                 reply: match answer {
                     Some(Answer::Reply(reply)) => Some(reply.clone()),
+                    Some(all @ Answer::Batch(_)) => Some(encoded_reply(operation, all).into()),
                     _ => None,
                 },
                 is_refused: match answer {
@@ -194,8 +221,19 @@ impl Reader {
                     ),
                 },
                 has_met_full_cache: answer.is_some_and(has_met_full_cache),
+                changed_key: answer.and_then(|answer| changed_key(operation, answer)),
             });
         }
+    }
+}
+
+fn changed_key(operation: &Operation, answer: &Answer) -> Option<Key> {
+    let (Operation::Batch(all), Answer::BatchNotDone { at, .. }) = (operation, answer) else {
+        return None;
+    };
+    match all.get(*at as usize)? {
+        condition @ Operation::Unchanged { .. } => Key::all_of(condition).pop(),
+        _ => None,
     }
 }
 

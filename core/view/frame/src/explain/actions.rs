@@ -117,6 +117,11 @@ pub fn label(action: &Action) -> String {
             ..
         } => format!("{client} stopped sending"),
         Action::Close { client, .. } => format!("{client} closed a connection"),
+        Action::Connect { client, node: None } => format!("{client} looked for the leader"),
+        Action::Connect {
+            client,
+            node: Some(node),
+        } => format!("{client} connected to {node}"),
         Action::RunApplication {
             client,
             application,
@@ -332,6 +337,13 @@ pub fn marked_sentence(action: &Action) -> String {
         Action::Close {
             client, connection, ..
         } => format!("{client} closes {}.", connection_name(*connection)),
+        Action::Connect { client, node: None } => {
+            format!("{client} asks Sentinel for the leader, and connects there.")
+        }
+        Action::Connect {
+            client,
+            node: Some(node),
+        } => format!("{client} connects to {node}."),
         Action::RunApplication {
             client,
             application,
@@ -408,6 +420,7 @@ pub fn place_and_marker(action: &Action) -> (Place, Option<MarkerKind>) {
         | Action::RestClient { client }
         | Action::WakeClient { client }
         | Action::Send { client, .. }
+        | Action::Connect { client, .. }
         | Action::Close { client, .. }
         | Action::RunApplication { client, .. }
         | Action::Ask { client, .. } => (Place::Client(client), None),
@@ -593,7 +606,7 @@ mod tests {
             ("'get_many', of = ['a', 'b'], node = 2", "MGET a b from n2"),
             (
                 "'batch', operations = [{ do = 'delete', key = 'a' }, { do = 'count' }]",
-                "batch: DEL a; DBSIZE",
+                "MULTI; DEL a; DBSIZE; EXEC",
             ),
         ];
 

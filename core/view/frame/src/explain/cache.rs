@@ -1,11 +1,14 @@
 //! Puts the cache's commands and answers into short texts for captions and labels.
 
+use super::transaction::encoded_reply;
 use crate::legacy;
 use crate::model::Tone;
 use bytes::Bytes;
-use flotilla_cache::{Answer, Command, Configure, Found, RemovalReason, StampedCommand, text};
+use flotilla_cache::{
+    Answer, Command, Configure, Found, Operation, RemovalReason, StampedCommand, text,
+};
 use flotilla_redis::Value;
-use flotilla_sim::{AsCommand, OperationResult};
+use flotilla_sim::{Answered, AsCommand, OperationResult, is_transaction};
 use flotilla_types::Instant;
 
 /// Describes a log entry. An `Advance` may be there only for its reads, so they are mentioned.
@@ -93,8 +96,17 @@ pub fn reply_text(mut reply: &[u8]) -> String {
 }
 
 /// Returns what a client was told, in a word or two.
-pub fn told(result: &OperationResult) -> (String, Tone) {
+pub fn told(answered: &Answered) -> (String, Tone) {
+    let result = &answered.result;
     match result {
+        OperationResult::Applied {
+            answer: answer @ (Answer::Batch(_) | Answer::BatchNotDone { .. }),
+            ..
+        } if let batch = Operation::from(&*answered.operation)
+            && matches!(&batch, Operation::Batch(all) if is_transaction(all)) =>
+        {
+            told_reply(&encoded_reply(&batch, answer))
+        }
         OperationResult::Applied { answer, .. } => told_answer(answer),
         OperationResult::Refused(_) => ("refused".into(), Tone::Warn),
         OperationResult::GivenUp { .. } => ("no answer".into(), Tone::Warn),
@@ -137,6 +149,9 @@ pub(crate) fn told_answer(answer: &Answer) -> (String, Tone) {
         Answer::Reply(reply) => return told_reply(reply),
         Answer::NotSwapped { .. } | Answer::BatchNotDone { .. } => {
             return ("not written".into(), Tone::Warn);
+        }
+        Answer::Batch(all) if all.iter().all(|part| matches!(part, Answer::Reply(_))) => {
+            return told_reply(&encoded_reply(&Operation::Batch(Vec::new()), answer));
         }
         Answer::Written { .. } | Answer::Batch(_) | Answer::Configured => "OK".into(),
         Answer::Series(all) if all.len() == 1 => return told_answer(&all[0]),

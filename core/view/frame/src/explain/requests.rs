@@ -34,7 +34,7 @@ pub fn label(request: &Request, answered: Option<&Answered>) -> RequestLabel {
     };
     let full = match (&found, answered) {
         (Some(value), _) => format!("{short}: {value}"),
-        (None, Some(read)) if !request.writes() => format!("{short}: {}", told(&read.result).0),
+        (None, Some(read)) if !request.writes() => format!("{short}: {}", told(read).0),
         (None, _) => AsCommand(&request.into()).to_string(),
     };
     let value = key_and_value(request).map(|(_, value)| value).or(found);

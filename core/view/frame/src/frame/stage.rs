@@ -17,7 +17,7 @@ use crate::cluster::key::{Key, requests};
 use crate::explain::cache::{command_text, is_ok, told};
 use crate::explain::membership::on_hold;
 use crate::explain::requests::short;
-use crate::model::{EventSubject, StageClient, StageEntry, StageSnapshot};
+use crate::model::{ClientKind, EventSubject, StageClient, StageEntry, StageSnapshot};
 use flotilla_cache::{Command, Operation};
 use flotilla_raft::{Entry, Membership, Payload};
 use flotilla_sim::{Action, AsCommand, Client, Operation as Request, OperationResult, World};
@@ -294,11 +294,12 @@ pub fn client(client: &Client, target: NodeId) -> StageClient {
     let last = client.last_answer();
     let mut view = StageClient::default();
     if let Some(request) = current.or(last.map(|answer| &*answer.operation)) {
+        view.kind = Some(ClientKind::Paper);
         view.command = sent_label(request);
         view.key = Key::all_of(&request.into()).first().map(Key::name);
     }
 
-    let reply = last.map(|answer| told(&answer.result));
+    let reply = last.map(told);
     if let Some(request) = current {
         view.short = short(request);
         let is_busy = client.queued() > 0 || client.has_workload();

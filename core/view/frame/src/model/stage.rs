@@ -129,9 +129,19 @@ playground_types! {
         pub number: Option<u64>,
     }
 
+    #[derive(Copy)]
+    pub enum ClientKind {
+        /// It sends commands on a connection to one server.
+        Redis,
+        /// The client of the Raft paper, which has a session and retries by itself.
+        Paper,
+    }
+
     #[derive(Default)]
     pub struct StageClient {
         pub id: u32,
+        /// How it has sent its latest request, or has prepared to. `None` before the first.
+        pub kind: Option<ClientKind>,
         /// The command that it waits for, or else its last one. Empty before the first.
         pub command: String,
         /// The open request without its value.

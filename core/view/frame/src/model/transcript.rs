@@ -29,6 +29,17 @@ playground_types! {
         /// connection.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub server: Option<u32>,
+        /// The server with which the prompt's connection has ended, unless the client closed it or
+        /// has connected again.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub lost_server: Option<u32>,
+        /// The server that the action `connect` has named.
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        pub chosen_server: Option<u32>,
+        /// Whether the action `connect` has chosen the leader.
+        pub seeks_leader: bool,
+        /// Whether the client is looking for its server.
+        pub is_dialing: bool,
         pub is_subscribed: bool,
         /// Its oldest command without a reply.
         #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -51,6 +62,8 @@ playground_types! {
 
     #[derive(Copy)]
     pub enum Awaited {
+        /// The command is held back until the client has found its server.
+        Server,
         Reply,
         /// A blocking command has found nothing, and waits without a timeout.
         Element,
@@ -74,6 +87,8 @@ playground_types! {
         pub note: Option<String>,
         /// Whether a reply can still come.
         pub waits: bool,
+        /// Whether the connection has closed before the reply.
+        pub is_lost: bool,
         /// The event that brought the output, if that came from the cluster.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         pub event: Option<u64>,

@@ -30,6 +30,60 @@ playground_types! {
         pub repairs: Vec<RepairView>,
         /// What the reader might try after the last step.
         pub experiments: Vec<NextExperiment>,
+        pub retry: Option<RetryView>,
+        pub pitfall: Option<Pitfall>,
+        /// The server that these actions have crashed during a command.
+        pub crashed: Option<u32>,
+    }
+
+    /// The actions with which a client library would try a command or a subscription again.
+    pub struct RetryView {
+        pub introduction: String,
+        pub actions: Vec<Action>,
+    }
+
+    /// What has happened to an application, if a story shows its cure.
+    #[derive(Copy)]
+    pub enum Pitfall {
+        CountedTwice,
+        OwnLock,
+        LostJob,
+        MissedMessage,
+    }
+
+    /// The outcomes of one crash, just after each step of the command that it has interrupted.
+    pub struct CrashMomentsView {
+        pub command: String,
+        pub server: u32,
+        pub rows: Vec<CrashMoment>,
+        /// What follows from the rows. It is `None` until all of them have their outcome.
+        pub conclusion: Option<String>,
+    }
+
+    pub struct CrashMoment {
+        /// The step before the crash: `n1 commits it`.
+        pub step: String,
+        pub outcome: Option<CrashOutcome>,
+        /// Whether the current branch has its crash at this moment.
+        pub is_shown: bool,
+    }
+
+    pub struct CrashOutcome {
+        /// Such as `applied, no reply`.
+        pub text: String,
+        pub has_result: bool,
+        /// Whether the client has its result, or could send the command again without harm.
+        pub is_harmless: bool,
+    }
+
+    /// The run of a [`CrashMoment`], which is now the current branch.
+    pub struct OpenedCrash {
+        /// The name of the branch that was left, if any was.
+        pub former: Option<String>,
+        /// The ids of the actions from the command to the crash.
+        pub actions: Vec<u32>,
+        /// The time of the crash's action.
+        pub time: u64,
     }
 
     /// The actions that end a fault.

@@ -187,7 +187,7 @@ fn a_reply_leads_to_the_entry_that_wrote_or_removed_its_key() {
           n1 removes code in entry 5. The key has expired.
           n1 applies entry 4, SET code 1 PX 100.
         Why did c1 get nil? The reply is right.
-        No earlier write to other is known.
+        No write to other has been applied.
           n1 reads other from its own cache. It answers nil.
         Why did c1 get 1? The reply is right.
         The previous write was SET pet cat, in entry 3.
@@ -287,4 +287,69 @@ fn a_key_is_marked_as_code_and_a_word_that_looks_like_it_is_not() {
         The last write was `SET own "Ann  Lee"`, in entry 3.
     "#]]
     .assert_eq(&String::from_iter(sentences));
+}
+
+#[test]
+fn the_replies_of_a_redis_client_are_named_as_it_gets_them_and_follow_the_data() {
+    let send = |at: u32, lines: &str| {
+        format!("{{ at = '{at}ms', do = 'send', client = 1, lines = [{lines}] }},")
+    };
+    let cases = [
+        send(1_000, "'MULTI', 'INCR a', 'EXPIRE a 60', 'EXEC'"),
+        send(900, "'WATCH a'")
+            + "{ at = '950ms', do = 'redis', client = 2, command = 'SET a 5' },"
+            + &send(1_000, "'MULTI', 'INCR a', 'EXEC'"),
+        send(1_000, "'MULTI', 'SET a x', 'INCR a', 'EXEC'"),
+        send(1_000, "'MULTI', 'SET a x', 'INCR a', 'EXEC'") + &send(1_100, "'GET a'"),
+        "{ at = '999ms', do = 'isolate', node = 1 },".to_string()
+            + &send(1_000, "'SET pet cat'")
+            + "{ at = '1010ms', do = 'crash', node = 1 },"
+            + &send(2_000, "'GET pet'"),
+    ];
+
+    let texts = cases.map(|actions| {
+        let first = send(600, "'SET a 1'");
+        let session = played(parsed(&format!(
+            "{}\nname = 'x'\nseed = 856\nend = '3s'\nnodes = 3\nclients.count = 2
+            actions = [{first}{actions}]",
+            flotilla_types::HEADER
+        )));
+        let diagnosis = last_replies(&session, 1).remove(0);
+
+        // The arrival of the message and the reply on the connection get the same explanation.
+        let line = session.transcript(1).pop().and_then(|line| line.event);
+        let events = session.step_events(super::event_step(line.expect("a reply")));
+        for event in events.iter().filter(|event| event.place == "c1") {
+            assert_eq!(session.diagnosis(event.id).as_ref(), Some(&diagnosis));
+        }
+        text(&diagnosis)
+    });
+
+    expect![[r#"
+        Why did c1 get [2 1]? The reply is right.
+        The previous write was SET a 1, in entry 3.
+          n1 applies entry 4, MULTI; INCR a; EXPIRE a 60; EXEC.
+          n1 applies entry 3, SET a 1.
+
+        Why did c1 get nil? The reply is right.
+        The previous write was SET a 5, in entry 5.
+          n1 applies entry 6, WATCH a; MULTI; INCR a; EXEC.
+          n1 applies entry 5, SET a 5.
+
+        Why did c1 get EXECABORT command 2 failed, so F…? The reply is right.
+        The previous write was SET a 1, in entry 3.
+          n1 applies entry 4, MULTI; SET a x; INCR a; EXEC.
+          n1 applies entry 3, SET a 1.
+
+        Why did c1 get "1"? The reply is right.
+        The last write was SET a 1, in entry 3. c1's MULTI; SET a x; INCR a; EXEC has not taken effect.
+          n1 reads a from its own cache. It answers "1".
+          c1 sends MULTI; SET a x; INCR a; EXEC. It has changed no cache.
+          n1 applies entry 3, SET a 1.
+
+        Why did c1 get nil? The reply is right.
+        No write to pet has been applied. c1's SET pet cat has not taken effect.
+          n2 reads pet from its own cache. It answers nil.
+          c1 sends SET pet cat. It has changed no cache.
+    "#]].assert_eq(&texts.join("\n"));
 }

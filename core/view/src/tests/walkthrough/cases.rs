@@ -82,6 +82,30 @@ fn behind_a_snapshot() -> Visitor {
     visitor
 }
 
+/// Opens a cluster in which c2 is a Redis client at the leader, n1.
+fn at_leader() -> Visitor {
+    let mut run = idle();
+    run.act("'connect', client = 2").wait(100);
+    run.act(&send("'SET visits 1', 'RPUSH jobs a b'")).wait(100);
+    run
+}
+
+fn send(lines: &str) -> String {
+    format!("'send', client = 2, lines = [{lines}]")
+}
+
+/// Sends these lines from c2, and crashes the leader after the first step with this in its title.
+fn interrupted(lines: &str, title: &str) -> Visitor {
+    let mut run = at_leader();
+    let steps = run.act(&send(lines)).steps().steps;
+    let step = steps.iter().find(|step| step.step.title.contains(title));
+    run.go_to(Instant(step.and_then(|step| step.time).expect(title)));
+    run.also("'crash', node = 1");
+    run
+}
+
+const TRANSACTION: &str = "'MULTI', 'INCR visits', 'EXPIRE visits 60', 'EXEC'";
+
 /// Defines the runs. Each ends with the actions whose steps its file shows.
 macro_rules! cases {
     ($($name:ident($visitor:ident = $start:expr) => $body:expr;)*) => {
@@ -128,6 +152,45 @@ cases! {
     };
     what_repeats_already_is_no_step_of_a_write(run = idle()) =>
         run.act("'isolate', node = 3").wait(600).act(SET);
+
+    // What a Redis client sees.
+    a_lost_reply_hides_an_applied_write(run = interrupted("'INCR visits'", "commits")) => ();
+    a_lost_reply_hides_a_write_that_never_ran(run = interrupted("'INCR visits'", "sends")) => ();
+    a_lost_reply_takes_a_job_with_it(run = interrupted("'BRPOP jobs 0'", "commits")) => ();
+    a_retried_transaction_is_applied_twice(run = interrupted(TRANSACTION, "commits")) =>
+        assert!(run.retry());
+    a_retried_lock_finds_itself(run = interrupted("'SET lock a NX PX 30000'", "commits")) =>
+        assert!(run.retry());
+    a_retry_of_a_write_that_never_ran_applies_it_once(run = interrupted("'INCR visits'", "sends")) =>
+        assert!(run.retry());
+    a_transaction_under_watch_is_not_retried(run = at_leader()) => {
+        run.act(&send("'WATCH visits'")).finish();
+        run.act(&send(TRANSACTION)).wait(5).also("'crash', node = 1")
+    };
+    a_changed_key_aborts_a_transaction(run = at_leader()) => {
+        run.act(&send("'WATCH pet'")).finish().act(PUT).finish();
+        run.act(&send(TRANSACTION))
+    };
+    a_mistake_aborts_a_transaction(run = at_leader()) => run.act(&send("'MULTI', 'INCR', 'EXEC'"));
+    the_title_names_the_command_that_a_crash_interrupts(run = at_leader()) => {
+        run.act(&send("'SET warm 1'")).wait(100);
+        run.also(&send(TRANSACTION)).wait(5).also("'crash', node = 1")
+    };
+    a_subscriber_misses_a_message(run = at_leader()) => {
+        run.act(&send("'SUBSCRIBE news'")).finish().act("'crash', node = 1").finish();
+        run.act("'redis', client = 1, command = 'PUBLISH news hello'");
+        assert!(run.retry())
+    };
+    a_command_waits_until_sentinel_names_a_running_server(run = at_leader()) =>
+        run.act("'crash', node = 1").wait(1).act(&send("'INCR visits'"));
+    a_leader_without_a_majority_leaves_a_write_undecided(run = idle()) => {
+        run.act("'connect', client = 2, node = 1").act(SET).wait(100).act("'crash', node = 2");
+        run.act("'crash', node = 3").act(&send("'INCR visits'"))
+    };
+    a_server_without_a_majority_refuses_a_write(run = idle()) => {
+        run.act("'connect', client = 2, node = 1").wait(10).act("'crash', node = 2");
+        run.act("'crash', node = 3").wait(2_000).act(&send("'INCR visits'"))
+    };
 
     // Faults, and the writes that they adopt.
     a_split_vote_shows_both_attempts(run = idle()) => run.act("'crash', node = 1");
@@ -356,6 +419,20 @@ pub(super) fn transcript(view: &SequelView) -> String {
             lines.push(format!("  [{}: {}]", repair.name, verbs.join(", ")));
         }
     }
+    if let Some(retry) = &view.retry {
+        let actions = retry
+            .actions
+            .iter()
+            .map(flotilla_frame::explain::actions::label);
+        lines.push(format!(
+            "\n[offers a retry: {}]",
+            Vec::from_iter(actions).join(", ")
+        ));
+    }
+    lines.extend(
+        view.pitfall
+            .map(|story| format!("\n[offers the story {story:?}]")),
+    );
     if view.needs_rescue {
         lines.push("\n[offers a rescue]".into());
     }

@@ -4,6 +4,7 @@
 //! narrator. [`is_true`] has an arm for every kind of fact.
 
 mod answers;
+mod fates;
 mod faults;
 pub(super) mod picture;
 mod scene;
@@ -14,7 +15,7 @@ use flotilla_raft::{AppendRefusal, CampaignReason, Event as RaftEvent, FollowRea
 use flotilla_replica::{Event, Outcome, RequestBody};
 use flotilla_sim::{
     Address, Cause, ClientEvent, DiskPart, MessageKind, Observer, Payload, Place, Scenario,
-    SimEventKind, Traffic, World,
+    ServerChoice, SimEventKind, Traffic, World,
 };
 use flotilla_storage::cases::Outcome as DiskOutcome;
 use flotilla_types::{Duration, Index, Instant, NodeId, Position};
@@ -424,6 +425,13 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             .sent()
             .any(|sent| sent.from == Address::Client(*client) && sent.to == Address::Node(*server)),
         Fact::IsConnected { client, server } => world.server_of(*client) == Some(*server),
+        Fact::SeeksServer {
+            client,
+            asks_sentinel,
+        } => {
+            let is_leader = world.server_choice(*client)? == ServerChoice::Leader;
+            world.connection(*client, 1).is_none() && is_leader == *asks_sentinel
+        }
         Fact::IsQueued { client, is_paused } => {
             let client = scene.client(*client);
             client.queued() > 0 && client.paused_until().is_some() == *is_paused
@@ -761,6 +769,17 @@ fn is_true(fact: &Fact, scene: &Scene) -> Option<bool> {
             expires.0.saturating_sub(now.0) == left.0
         }
 
+        Fact::HasFate(fate) => fates::has_fate(fate, scene)?,
+        Fact::WasRepeated(repetition) => fates::was_repeated(repetition, scene)?,
+        Fact::IsAborted { client, why } => fates::is_aborted(*client, why, scene)?,
+        Fact::IsNotRetried(client) => fates::is_under_watch(*client, scene)?,
+        Fact::MissesMessages {
+            client,
+            count,
+            first,
+            is_subscribed,
+        } => fates::misses(*client, (*count, first.as_ref()), *is_subscribed, scene)?,
+
         Fact::Leads {
             leader,
             has_majority,
@@ -927,7 +946,9 @@ fn is_open(scene: &Scene, request: &Asked, progress: &Progress) -> Option<bool> 
     Some(match progress {
         Progress::Unanswered => {
             let client = scene.client(request.client);
-            is_waiting || (client.paused_until().is_some() && client.queued() > 0)
+            is_waiting
+                || (client.paused_until().is_some() && client.queued() > 0)
+                || scene.world.held_lines(request.client, 1).is_some()
         }
         Progress::Blocked => scene.world.connection(request.client, 1)?.is_blocked,
         Progress::Logged { entry, holders } => {

@@ -3,6 +3,7 @@
 mod moves;
 
 use super::visitor::Visitor;
+use flotilla_replica::ClientId;
 use flotilla_sim::{Action, Node, World};
 use flotilla_types::{HEADER, InjectedBug, Instant, Rng};
 use flotilla_walkthrough::{Fact, repairs};
@@ -140,14 +141,85 @@ fn visit(seed: u64) {
     );
 }
 
+/// Sends commands as a Redis client, strikes at a random one of their steps, and retries if that is
+/// offered.
+fn use_as_application(seed: u64) {
+    const COMMANDS: [&str; 10] = [
+        "'INCR visits'",
+        "'SET lock a NX PX 30000'",
+        "'BLPOP jobs 0'",
+        "'RPUSH jobs a b'",
+        "'SPOP tags'",
+        "'GET visits'",
+        "'LPUSH visits x'",
+        "'MULTI', 'INCR visits', 'EXPIRE visits 60', 'EXEC'",
+        "'WATCH visits', 'MULTI', 'INCR visits', 'EXEC'",
+        "'SUBSCRIBE news'",
+    ];
+    const OTHERS: [&str; 3] = ["PUBLISH news hello", "RPUSH jobs c", "INCRBY visits 10"];
+
+    let mut rng = Rng::new(seed);
+    let text = scenario(seed, &mut rng);
+    let mut visitor = Visitor::at(&text, rng.between(1_200, 1_400));
+    visitor.act(pick(
+        &mut rng,
+        &["'connect', client = 2", "'connect', client = 2, node = 2"],
+    ));
+
+    for _ in 0..2 {
+        let lines = pick(&mut rng, &COMMANDS);
+        let other = format!(
+            "'redis', client = 1, command = '{}'",
+            pick(&mut rng, &OTHERS)
+        );
+        visitor.act(&format!("'send', client = 2, lines = [{lines}]"));
+        if rng.below(3) == 0 {
+            visitor.also(&other);
+        }
+        let times = Vec::from_iter(visitor.steps().steps.iter().filter_map(|step| step.time));
+        let now = visitor.session.timeline().cursor().0;
+        visitor.go_to(Instant(pick(&mut rng, &times).max(now)));
+
+        let world = visitor.world();
+        let server = pick(&mut rng, &[world.server_of(ClientId(2)), world.leader()]);
+        let node = server.map_or(1, |server| server.0);
+        let faults = ["crash", "crash", "kill", "isolate", "pause"];
+        match pick(&mut rng, &[Some(faults), Some(faults), Some(faults), None]) {
+            Some(verbs) => visitor.also(&format!("'{}', node = {node}", pick(&mut rng, &verbs))),
+            None => visitor.also("'close', client = 2"),
+        };
+        if rng.below(2) == 0 {
+            visitor.finish().also(&other);
+        }
+        if visitor.retry() {
+            visitor.finish();
+        }
+
+        visitor.close_steps();
+        for repair in repairs::all(visitor.world()) {
+            visitor.repair(&repair);
+        }
+        visitor.wait(500);
+    }
+}
+
 #[test]
-#[expect(clippy::disallowed_methods, reason = "a longer run takes other seeds")]
 fn a_random_visitor_gets_true_steps_and_repairs_that_work() {
+    for_each_seed(visit);
+}
+
+#[test]
+fn a_random_application_gets_true_fates_and_retries() {
+    for_each_seed(use_as_application);
+}
+
+#[expect(clippy::disallowed_methods, reason = "a longer run takes other seeds")]
+fn for_each_seed(run: fn(u64)) {
     let wanted = std::env::var("FLOTILLA_STEP_SEEDS").unwrap_or_else(|_| SEEDS.into());
     let (first, end) = wanted.split_once("..").expect("a range such as 0..2000");
     let [first, end] = [first, end].map(|bound| bound.parse::<u64>().expect("a number"));
 
-    let failed = (first..end).filter(|seed| std::panic::catch_unwind(|| visit(*seed)).is_err());
+    let failed = (first..end).filter(|seed| std::panic::catch_unwind(|| run(*seed)).is_err());
 
     assert_eq!(Vec::from_iter(failed), [0; 0], "these seeds have failed");
 }

@@ -61,6 +61,17 @@ impl Visitor {
         self
     }
 
+    /// Goes to the last step, and retries as it offers. Returns false if it doesn't.
+    pub fn retry(&mut self) -> bool {
+        let SequelView { steps, retry, .. } = self.steps();
+        let last = steps.last().and_then(|step| step.time);
+        self.go_to(Instant(last.expect("a step"))).close_steps();
+        for action in retry.iter().flat_map(|retry| &retry.actions) {
+            self.carry_out(action.clone());
+        }
+        retry.is_some()
+    }
+
     fn carry_out(&mut self, action: Action) -> &mut Visitor {
         self.session.act(action).expect("a valid action");
 

@@ -24,15 +24,20 @@ pub(super) fn quoted(text: &str) -> String {
 }
 
 pub(super) fn session(client: ClientId, via: Option<NodeId>) -> Words {
-    let title = match via {
-        Some(_) => format!("{client}'s connection first gets a session"),
-        None => format!("{client} first gets a session"),
-    };
-    Words::new(
-        title,
-        "A session numbers a client's writes, so that none is applied twice. Opening it takes an \
-         entry of its own.",
-    )
+    match via {
+        Some(server) => Words::new(
+            format!("{server} first gets a session"),
+            format!(
+                "With it, {server} can pass a write on again without having it applied twice. That \
+                 doesn't cover a command that {client} itself sends again."
+            ),
+        ),
+        None => Words::new(
+            format!("{client} first gets a session"),
+            "A session numbers a client's writes, so that none is applied twice. Opening it takes \
+             an entry of its own.",
+        ),
+    }
 }
 
 /// Returns the title of a request's further attempt.

@@ -14,8 +14,8 @@ use flotilla_frame::model::Tone;
 use flotilla_frame::observer::open_requests::WriteNumber;
 use flotilla_replica::{ClientId, Event, ReadObstacle, Request as Sent, RequestBody};
 use flotilla_sim::{
-    Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, RetryReason,
-    SimEvent, SimEventKind, Traffic,
+    Address, ClientEvent, MessageId, MessageKind, Operation, OperationResult, Payload, Place,
+    RetryReason, ServerChoice, SimEvent, SimEventKind, Traffic,
 };
 use flotilla_types::NodeId;
 use std::sync::Arc;
@@ -98,6 +98,16 @@ impl Request {
         let tried = moment.observer.open_causes.asked(client);
         let is_sent = self.attempts.request.or(self.attempts.session).is_some();
 
+        if let Source::Connection { number, .. } = self.source
+            && moment.world.held_lines(client, number).is_some()
+        {
+            let asks_sentinel = moment.world.server_choice(client) == Some(ServerChoice::Leader);
+            return draft.and(Fact::SeeksServer {
+                client,
+                asks_sentinel,
+            });
+        }
+
         match (self.via(moment), tried) {
             (Some(server), _) => {
                 let draft = draft.and(Fact::IsConnected { client, server });
@@ -158,8 +168,8 @@ impl Request {
                     (_, OperationResult::GivenUp { .. } | OperationResult::Refused(_)) => {
                         Some(self.fail(StepDraft::of_event(event)))
                     }
-                    (_, result) => {
-                        let (reply, tone) = told(result);
+                    _ => {
+                        let (reply, tone) = told(answered);
                         Some(self.answered(moment, reply, tone))
                     }
                 }
@@ -378,13 +388,29 @@ impl Request {
             return None;
         }
         match traffic {
+            &Traffic::Opened { server, .. } if moment.step.time > self.sent_at => {
+                let client = self.label.client;
+                let is_named = moment.world.server_choice(client) == Some(ServerChoice::Leader);
+                let draft = StepDraft::new(Fact::IsConnected { client, server })
+                    .and_all(is_named.then_some(Fact::Rule("Sentinel has named this server")));
+                Some(
+                    draft
+                        .and_all(moment.state_fact(server))
+                        .ranked(Rank::Followed),
+                )
+            }
             Traffic::Reply(_) if *ahead > 0 => {
                 *ahead -= 1;
                 None
             }
             Traffic::Reply(reply) => {
                 let (text, tone) = told_reply(reply);
-                Some(self.answered(moment, text, tone))
+                let is_answer = |event: &SimEvent| {
+                    event.place == Place::Client(self.label.client)
+                        && matches!(event.kind, SimEventKind::Client(ClientEvent::Answered(_)))
+                };
+                let event_index = moment.step.events.iter().rposition(is_answer);
+                Some(self.answered(moment, text, tone).at(event_index))
             }
             Traffic::Closed(_) => {
                 Some(self.fail(StepDraft::new(Fact::LosesConnection(self.label.clone()))))
@@ -405,8 +431,10 @@ impl Request {
         }
         self.answer = Some(Answer::Success);
 
-        // After a fault or a retry, the reader wonders how often the write has run.
-        let was_disturbed = self.is_adopted() || self.log_progress.entries.len() > 1;
+        // After a fault or a retry, the reader wonders how often the write has run. For a command
+        // on a connection, the ending says that.
+        let was_disturbed = matches!(self.source, Source::Client { .. })
+            && (self.is_adopted() || self.log_progress.entries.len() > 1);
         let fate = if was_disturbed && !self.log_progress.executions.is_empty() {
             Some(Fact::WasApplied {
                 request: self.label.clone(),

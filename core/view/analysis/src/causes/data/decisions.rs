@@ -123,7 +123,7 @@ impl<'a> Chain<'a> {
         }
         match version {
             Some(version) => format!("The last write to {key} was entry {version}"),
-            None => format!("No earlier write to {key} is known"),
+            None => format!("No write to {key} has been applied"),
         }
     }
 

@@ -155,6 +155,40 @@ impl<'a> Chain<'a> {
         Some(writer.unwrap_or(last))
     }
 
+    /// Adds and describes the last write to a key that a client has sent between the event `after`
+    /// and `request`, unless it has been applied.
+    pub(super) fn follow_unapplied(
+        &mut self,
+        key: &Key,
+        after: u64,
+        request: &Answered,
+    ) -> Option<String> {
+        let records = self.records();
+        let since = &records[records.partition_point(|record| record.event <= after)..];
+        let (record, client, write) = since.iter().rev().find_map(|record| match &record.what {
+            What::Asked(client, sent) if record.time < request.invoked_at => {
+                let write = Operation::from(&**sent);
+                (writes(&write) && key.is_in(&write)).then_some((record, client, write))
+            }
+            _ => None,
+        })?;
+
+        // A write can be applied without changing this key, like a failed NX.
+        let command = command_text(&write);
+        let is_its_entry = |later: &Record| {
+            matches!(&later.what, What::Applied(_, applied) if later.event > record.event
+                && !applied.is_refused
+                && command_text(&applied.operation) == command)
+        };
+        if since.iter().any(is_its_entry) {
+            return None;
+        }
+
+        let title = format!("{client} sends {command}");
+        self.add(record.event, title, "It has changed no cache.".into());
+        Some(format!("{client}'s {command} has not taken effect"))
+    }
+
     /// Returns the records of the present cluster until the moment in question.
     pub(super) fn records(&self) -> &'a [Record] {
         let all = &self.run.log.records;

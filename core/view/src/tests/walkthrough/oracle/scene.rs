@@ -27,6 +27,7 @@ pub(super) struct Scene<'a> {
 /// Everything that has happened up to a step, which it includes.
 #[derive(Clone, Default)]
 pub(super) struct Past {
+    pub exchanges: super::fates::Exchanges,
     events: Vec<(Instant, SimEvent)>,
     actions: Vec<(Instant, Action)>,
     messages: BTreeMap<MessageId, InFlight>,
@@ -117,8 +118,8 @@ pub(super) fn carries(command: &Command, request: &Asked) -> bool {
         Operation::Series(all) => &all[..],
         one => core::slice::from_ref(one),
     };
-    // A blocking command and a setting enter the log in another form than the client's.
-    let is_rewritten = ["BLPOP", "CONFIG"]
+    // These commands enter the log in another form than the client's.
+    let is_rewritten = ["BLPOP", "CONFIG", "EXEC"]
         .iter()
         .any(|verb| request.command.starts_with(verb));
     is_rewritten
@@ -129,6 +130,7 @@ pub(super) fn carries(command: &Command, request: &Asked) -> bool {
 
 impl Past {
     pub fn observe(&mut self, world: &World, step: &Step) {
+        self.exchanges.observe(world, step);
         if let Cause::Action(action) = &step.cause {
             self.actions.push((step.time, Action::clone(action)));
         }
@@ -426,7 +428,8 @@ impl Past {
                 *client == request.client && is_command(&operation.to_string(), request)
             }
             Action::Send { client, lines, .. } => {
-                *client == request.client && is_command(&lines[0], request)
+                *client == request.client
+                    && lines.last().is_some_and(|last| is_command(last, request))
             }
             _ => false,
         });
@@ -624,7 +627,7 @@ impl<'a> Scene<'a> {
             matches!(event, ClientEvent::Answered(answered)
                 if is_command(&answered.operation.to_string(), request)
                     && (was_given || answered.invoked_at == since)
-                    && flotilla_frame::explain::cache::told(&answered.result).0 == reply)
+                    && flotilla_frame::explain::cache::told(answered).0 == reply)
         });
         let on_connection = self.step.traffic().any(|event| {
             matches!(&event.traffic, Traffic::Reply(real)

@@ -33,6 +33,7 @@ rows! {
         "'send', client = 2, lines = ['$command']",
         "'send', client = 2, lines = ['$queue']",
     ]),
+    Connect => Weighted(2, &["'connect', client = 2", "'connect', client = 2, $node"]),
     Ask => Weighted(12, &[
         "'put', client = $client, key = 'big', value = '$large'",
         "'redis', client = 1, command = '$command'",
