@@ -44,6 +44,7 @@ pub(crate) const ALL: &[File] = menu![
     "Partitions": ["minority-leader", "symmetric-partition", "one-way-partition", "one-broken-link", "small-messages"],
     "Reads": ["four-ways-to-read", "lease-expiry"],
     "The cache": ["exactly-once", "expiry", "cache-aside", "full-cache-restarts", "job-queue"],
+    "Your application": ["counted-twice", "own-lock", "job-disappears", "missed-message"],
     "A model that advises": [
         "model-advises",
         "model-slow",

@@ -1,11 +1,13 @@
 /** The whole course, from empty storage. Other tests hold what each subject says and shows. */
 import type { Page } from '@playwright/test';
-import { type Subject, TOPICS } from '../src/state/course/topics';
+import { APPLICATION, type Subject, TOPICS } from '../src/state/course/topics';
 import { command, expect, FIRST_VISIT, goTo, home, open, panel, settled, test } from './cluster';
 
 test.use({ ...FIRST_VISIT, reducedMotion: 'reduce', viewport: { width: 1280, height: 680 } });
 
-const COURSE = TOPICS.flatMap(({ course }) => course);
+const COURSE = TOPICS.flatMap(({ course }) => course).flatMap((subject) =>
+  subject.id === 'exactly-once' ? [subject, ...Object.values(APPLICATION)] : [subject],
+);
 const TOLD_BY_TOUR = ['story-write', 'story-crash', 'story-catch-up', 'story-reconcile'];
 const VOTE_RULE = `candidate_term >= my_term and (voted_for == none or voted_for == candidate)
   and (candidate_last_term > my_last_term

@@ -1,6 +1,6 @@
 /** Home, the list of all chapters. */
 import type { Page } from '@playwright/test';
-import { TOPICS } from '../src/state/course/topics';
+import { APPLICATION, TOPICS } from '../src/state/course/topics';
 import { LEARNED, QUESTIONS } from '../src/state/course/words';
 import { EXERCISES } from '../src/state/exercises/catalogue';
 import { LESSONS } from '../src/state/lessons/catalogue';
@@ -21,7 +21,8 @@ import {
   time,
 } from './cluster';
 
-const LISTED = TOPICS.flatMap(({ course, more }) => [...course, ...more]);
+const STORIES = Object.values(APPLICATION);
+const LISTED = [...TOPICS.flatMap(({ course, more }) => [...course, ...more]), ...STORIES];
 const subjects = (page: Page) => home(page).locator('[data-subject-id]');
 
 test('the run stands still behind it, and goes on after Esc', async ({ page }) => {
@@ -113,6 +114,7 @@ test('it lists each lesson and exercise once, and each subject has its words', (
     ).toHaveLength(1);
 
   const ids = (subjects: typeof LISTED) => subjects.map(({ id }) => id).sort();
-  expect(Object.keys(QUESTIONS).sort()).toEqual(ids(TOPICS.flatMap(({ course }) => course)));
+  const course = TOPICS.flatMap(({ course }) => course);
+  expect(Object.keys(QUESTIONS).sort()).toEqual(ids([...course, ...STORIES]));
   expect(Object.keys(LEARNED).sort()).toEqual(ids(LISTED.filter(({ kind }) => kind !== 'lesson')));
 });

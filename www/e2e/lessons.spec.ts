@@ -101,7 +101,7 @@ test.describe('on the first visit', () => {
   test('another scenario ends the offer, and it does not return', async ({ page }) => {
     await open(page);
     await expect(first(page)).toBeVisible();
-    await command(page, 'A job queue');
+    await command(page, 'A job disappears');
     await expect(server(page, 1)).toBeVisible();
     await expect(first(page)).toHaveCount(0);
     await open(page);
@@ -283,7 +283,7 @@ isolatedTest(
     const tab = await context.newPage();
     await tab.goto('./');
     await isThere(tab);
-    await command(tab, 'A job queue');
+    await command(tab, 'A job disappears');
     await expect(lesson(tab)).toHaveCount(0);
     await command(tab, 'How many servers can fail?');
     await isThere(tab);
@@ -410,7 +410,7 @@ test('another scenario ends a lesson, and its speed', async ({ page }) => {
   const own = (await speed.textContent()) ?? '';
   await command(page, 'How many servers can fail?');
   await expect(speed).not.toHaveText(own);
-  await command(page, 'A job queue');
+  await command(page, 'A job disappears');
   await expect(lesson(page)).toHaveCount(0);
   await expect(speed).toHaveText(own);
   expect(new URL(page.url()).searchParams.has('lesson')).toBe(false);

@@ -10,6 +10,8 @@ mod pipelines;
 mod reading_transactions;
 mod reply_sources;
 mod sentinel;
+mod server_choice;
+mod stories;
 mod subscriptions;
 mod tracking;
 
@@ -70,7 +72,10 @@ fn scenario(actions: &[String]) -> Scenario {
 fn run_changed(actions: &[String], change: impl Fn(&mut Scenario)) -> Run {
     let mut scenario = scenario(actions);
     change(&mut scenario);
+    run_scenario(scenario)
+}
 
+fn run_scenario(scenario: Scenario) -> Run {
     let end = scenario.end;
     let mut world = World::new(Arc::new(scenario));
     let mut traffic = Vec::new();

@@ -40,6 +40,7 @@ import { Plans } from '../state/tour/plans';
 import { Tour } from '../state/tour/tour.svelte';
 import { Views } from '../state/views.svelte';
 import { WalkthroughController } from '../state/walkthrough/controller.svelte';
+import { CrashMoments } from '../state/walkthrough/crash-moments.svelte';
 import { currentEvent } from '../state/walkthrough/current-event';
 import { OwnWrites } from '../state/walkthrough/own-writes.svelte';
 import { WalkthroughPlace } from '../state/walkthrough/place';
@@ -85,6 +86,7 @@ export class Page {
     this.lessons,
   );
   readonly recovery = new Recovery(this.session, this.story, this.walkthroughs);
+  readonly crashMoments = new CrashMoments(this.session, this.panel, this.story, this.walkthroughs);
   readonly steps = new Steps(this.session, this.panel, this.story, this.walkthroughs, this.lessons);
   readonly #walkthrough = new WalkthroughPlace(
     this.session,

@@ -22,6 +22,7 @@ import Share from '../features/panels/Share.svelte';
 import Why from '../features/panels/Why.svelte';
 import WriteRule from '../features/rules/WriteRule.svelte';
 import SourcePanel from '../features/source/SourcePanel.svelte';
+import CrashMoments from '../features/stories/CrashMoments.svelte';
 import StorySteps from '../features/stories/StorySteps.svelte';
 import type { PanelId } from '../state/panel-state.svelte';
 
@@ -29,6 +30,7 @@ export const PANELS: Record<PanelId, Component> = {
   card: Card,
   about: About,
   story: StorySteps,
+  crashes: CrashMoments,
   key: KeyHistory,
   task: Task,
   'make-exercise': MakeExercise,

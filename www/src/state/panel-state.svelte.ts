@@ -8,6 +8,8 @@ export type PanelId =
   | 'about'
   /** The steps of the walkthrough. Only `WalkthroughController` opens it. */
   | 'story'
+  /** How the same crash ends after each step of the command that it has interrupted. */
+  | 'crashes'
   /** The history of the key that is followed. */
   | 'key'
   /** What a student has to do in an exercise. */
@@ -68,6 +70,7 @@ const RUN_PANELS: readonly PanelId[] = [
   'source',
   'about',
   'story',
+  'crashes',
   'key',
   'events',
   'messages',

@@ -25,7 +25,7 @@ import {
 } from '../../state/commands/faults';
 import type { Page } from '../../state/context';
 import { openSubject, withNames } from '../../state/course/subjects';
-import { INCIDENT, type Subject, TOPICS } from '../../state/course/topics';
+import { APPLICATION, INCIDENT, type Subject, TOPICS } from '../../state/course/topics';
 import { EXERCISES } from '../../state/exercises/catalogue';
 import { TURNS } from '../../state/lessons/catalogue';
 import { SECTION_NAMES, type Section } from '../../state/panel-state.svelte';
@@ -234,7 +234,8 @@ function allResults(page: Page): SearchResult[] {
     run: () => session.playback.seek(time),
   }));
 
-  const subjects = TOPICS.flatMap((topic) =>
+  const application = { name: 'Your application', course: Object.values(APPLICATION) };
+  const subjects = [...TOPICS, { ...application, more: [], unlisted: [] }].flatMap((topic) =>
     withNames(page, [...topic.course, ...topic.more, ...topic.unlisted].filter(isNoExercise)).map(
       (subject, index) => ({
         name: subject.name,

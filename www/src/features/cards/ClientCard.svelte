@@ -10,6 +10,7 @@ import { SEND_BUTTON } from '../../state/lessons/conditions';
 import PanelBody from '../../ui/PanelBody.svelte';
 import PanelHeader from '../../views/PanelHeader.svelte';
 import Prompt from '../../views/prompt/Prompt.svelte';
+import ServerChoice from './ServerChoice.svelte';
 import Workload from './Workload.svelte';
 
 let { client }: { client: ClientView } = $props();
@@ -20,10 +21,6 @@ const TABS = [
   ['request', 'Request'],
   ['workload', 'Workload'],
 ] as const;
-const ABOUT = {
-  connection: 'Stays with one server, as redis-cli does.',
-  request: 'Finds the leader, and retries until it answers.',
-};
 
 const tabs = $derived(TABS.filter(([tab]) => tab !== 'connection' || !lessons.lesson));
 /** What the lesson wants this client to do, if anything. */
@@ -57,8 +54,10 @@ const shown = $derived.by(() => {
   {/each}
 </div>
 {#if shown !== 'workload'}
-  {#if !lessons.lesson}
-    <p class="about soft small">{ABOUT[shown]}</p>
+  {#if shown === 'connection'}
+    <ServerChoice client={client.id} />
+  {:else if !lessons.lesson}
+    <p class="about soft small">The Raft paper's client retries until it has an answer.</p>
   {/if}
   <Prompt {client} />
 {:else}

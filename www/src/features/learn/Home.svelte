@@ -13,6 +13,7 @@ import { continueWork } from '../../state/in-progress';
 import { openExample } from '../../state/share/recordings';
 import { MANUAL } from '../../ui/external-links';
 import { phone } from '../../ui/phone';
+import ApplicationRow from './ApplicationRow.svelte';
 import RecentRuns from './RecentRuns.svelte';
 import ReturnList from './ReturnList.svelte';
 import TopicCard from './TopicCard.svelte';
@@ -109,6 +110,7 @@ function tourButton(): string {
     {/each}
   </div>
 
+  <ApplicationRow />
   <div class="buttons tools" role="group" aria-labelledby="own-tools">
     <h3 id="own-tools">On your own</h3>
     <button
@@ -185,5 +187,12 @@ button {
   grid-template-columns: repeat(auto-fill, minmax(250px, 1fr));
   gap: 12px;
   margin-block: 2px;
+}
+/* A small laptop has room for the chapters and both rows below them. */
+@media (min-width: 700px) and (max-height: 739px) {
+  .home {
+    gap: 8px;
+    padding-block: 10px;
+  }
 }
 </style>

@@ -17,6 +17,7 @@ import PanelEvidence from '../../views/PanelEvidence.svelte';
 import Prompt from '../../views/prompt/Prompt.svelte';
 import ShowRule from '../../views/ShowRule.svelte';
 import Steps from '../../views/Steps.svelte';
+import AfterCommand from './AfterCommand.svelte';
 import Experiments from './Experiments.svelte';
 import RecoveryTable from './RecoveryTable.svelte';
 import StepText from './StepText.svelte';
@@ -41,6 +42,8 @@ const isActionWalkthrough = $derived(story.generated?.of === 'actions');
 const isWalkthroughOver = $derived(isActionWalkthrough && story.isOver && !story.isPreparing);
 /** The way back, if these steps are a recovery to which a story or a lesson has linked. */
 const returnToGuide = $derived(story.generated?.returnToGuide);
+/** Whether steps in free play have ended, so that the visitor may try something else. */
+const isOwnEnding = $derived(isWalkthroughOver && !returnToGuide && walkthroughs.task === 'free');
 const isStoryOver = $derived(subject !== undefined && run !== undefined && story.isOver && !whatIf);
 /** What the story has shown. Beside a "What if" with a bug, it describes the other run. */
 const learned = $derived.by(() => {
@@ -135,6 +138,11 @@ function done(): void {
           </div>
         {/if}
       {/if}
+      {#if isOwnEnding && walkthroughs.view?.crashed}
+        <button class="link what-if" onclick={() => page.crashMoments.open()}>
+          What if n{walkthroughs.view.crashed} had crashed earlier, or later?
+        </button>
+      {/if}
       {#if isWalkthroughOver && walkthroughs.canContinue}
         <button class="link" onclick={() => walkthroughs.lookFurther()}>Look further ahead</button>
       {/if}
@@ -148,7 +156,9 @@ function done(): void {
     {/if}
   {/snippet}
   {#snippet below()}
-    {#if isWalkthroughOver && !returnToGuide && page.tour.hasButtons}
+    {#if isOwnEnding && (walkthroughs.view?.retry || walkthroughs.view?.pitfall)}
+      <AfterCommand />
+    {:else if isWalkthroughOver && !returnToGuide && page.tour.hasButtons}
       <Experiments />
     {:else if isStoryOver}
       <Ending {subject} {learned} onexplore={done} />
@@ -225,6 +235,14 @@ function done(): void {
 }
 .over {
   visibility: hidden;
+}
+.what-if {
+  justify-self: start;
+  height: auto;
+  min-height: 24px;
+  font-size: 14px;
+  text-align: left;
+  white-space: normal;
 }
 .reasons {
   display: flex;

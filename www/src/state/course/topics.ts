@@ -2,6 +2,7 @@
  * What Home and Find anything offer, in the eight chapters of the course. A scenario that only
  * serves a test, or repeats a subject, is not listed here, and opens by its address.
  */
+import type { Pitfall } from '../../engine/core';
 
 /** A story, another scenario, a lesson or an exercise. */
 export interface Subject {
@@ -45,6 +46,21 @@ export const INCIDENT = {
     'follower-recovery',
   ],
   keywords: 'incident stale snapshot 1119 1,119 287 30 + 20 keys 50 writes verdict',
+};
+
+/** The stories "Your application", by what goes wrong in each. They stand beside the course. */
+export const APPLICATION: Readonly<Record<Pitfall, Subject>> = {
+  countedTwice: scenario(
+    'counted-twice',
+    'application, your application, redis client, client library, reconnect, lost reply',
+    'counter, incr, rate limit, rate limiter, applied twice',
+  ),
+  ownLock: scenario('own-lock', 'application, stuck lock, lock token, set nx'),
+  lostJob: scenario('job-disappears', 'application, queue, job queue, lost job, worker, brpop'),
+  missedMessage: scenario(
+    'missed-message',
+    'application, pub/sub, pubsub, subscribe, subscriber, publish, stream, missed message',
+  ),
 };
 
 export const TOPICS: readonly Topic[] = [
@@ -215,7 +231,6 @@ export const TOPICS: readonly Topic[] = [
     unlisted: [
       scenario('expiry', 'expiry, key expiry, log time'),
       scenario('cache-aside', 'cache aside, eviction'),
-      scenario('job-queue', 'queue'),
     ],
   },
 ];

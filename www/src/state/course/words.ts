@@ -1,6 +1,6 @@
 /** What an ending says about subjects, by their ids. A lesson has its own last words. */
 
-/** The question that leads to each subject of the course. */
+/** The question that leads to each subject of the course, and to each story about an application. */
 export const QUESTIONS: Readonly<Record<string, string>> = {
   'story-write': 'How does a write reach the caches?',
   commit: 'What if more than one server fails?',
@@ -22,6 +22,10 @@ export const QUESTIONS: Readonly<Record<string, string>> = {
   'stale-read': 'Can you make a read miss a write?',
   'lost-lock': 'What does a lost write do to an application?',
   advisor: 'Which keys should a full cache drop?',
+  'counted-twice': 'Can my counter be too high?',
+  'own-lock': 'Can my lock be stuck?',
+  'job-disappears': 'Can I lose a job?',
+  'missed-message': 'Can I miss a message?',
 };
 
 /** What each story and exercise has shown. */
@@ -44,6 +48,10 @@ export const LEARNED: Readonly<Record<string, string>> = {
     'A leader counts copies only for entries of its own term. Older entries are committed along with them.',
   'story-read': 'A leader answers a read only once a majority has confirmed that it still leads.',
   'lost-lock': 'A write that gets its OK before a majority has it can be lost, and a lock with it.',
+  'counted-twice': 'A retry can run twice. Use commands that do no harm the second time.',
+  'own-lock': 'Put a token into your lock, so that a retry can recognize it.',
+  'job-disappears': 'Keep a job in a list until it is done, and be ready to do it twice.',
+  'missed-message': 'If every message matters, use a stream and remember its last id.',
   'paused-lock-holder':
     'A lock can end while its holder is paused. Only a write that checks the token is safe.',
   'concurrent-writes':

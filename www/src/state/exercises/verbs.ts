@@ -15,6 +15,7 @@ const WORDS: Readonly<Record<string, string>> = {
   deliver: 'deliver a message now',
   redis: 'send a Redis command',
   send: 'send a Redis command',
+  connect: 'connect to a server',
   close: 'close a connection',
   run_application: 'run an application',
   slow_server: 'slow down a server',

@@ -79,7 +79,7 @@ export const lesson: Lesson = {
       title: 'The first visit',
       text: [
         'A visitor opens your site. Click c1, and send `INCR visits`, which adds 1 to a counter.',
-        'c1 numbers its writes, and the logs show that number after #. The servers remember the numbers of each client, in its **session**.',
+        "c1 is the Raft paper's client, which a Redis client is not. It numbers its writes, and the logs show that number after #. The servers remember the numbers of each client, in its **session**.",
       ],
       source: 'Raft dissertation, section 6.3',
       logs: true,
@@ -193,7 +193,8 @@ export const lesson: Lesson = {
             {
               text: 'It is applied',
               right: true,
-              because: 'Its number is new to the servers. So c1 may always try again.',
+              because:
+                'Its number is new to the servers. So a client with a session may try again.',
             },
             {
               text: 'It is refused with an error',
@@ -263,5 +264,5 @@ export const lesson: Lesson = {
     },
   ],
   close:
-    'Clients must repeat a write when its answer is lost. A session numbers the writes, and every server remembers the answers. So each write counts once.',
+    "A session numbers the writes, and every server remembers the answers. So a repeated write counts once. That holds for the Raft paper's client. A Redis client has no session, so its retry can count twice.",
 };

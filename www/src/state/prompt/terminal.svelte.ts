@@ -92,7 +92,14 @@ export class Terminal {
 
   #print(content: Partial<Line>): void {
     const { step } = this.session.shown;
-    const line: Line = { step, label: this.label, waits: false, isError: false, ...content };
+    const line: Line = {
+      step,
+      label: this.label,
+      waits: false,
+      isLost: false,
+      isError: false,
+      ...content,
+    };
     this.#localLines = [...this.#localLines, line].slice(-MAX_LOCAL_LINES);
   }
 

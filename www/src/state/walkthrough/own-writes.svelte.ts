@@ -1,6 +1,6 @@
 /**
  * The visitor's own writes. On the first screen, the built-in client rests meanwhile, so that they
- * stand out.
+ * stand out. A client's first command on a connection goes to the leader.
  */
 import type { Action } from '../../engine/core';
 import type { Move } from '../session/actions.svelte';
@@ -46,10 +46,22 @@ export class OwnWrites {
     private readonly story: Story,
     private readonly walkthroughs: WalkthroughController,
   ) {
-    session.actions.actionsBefore = (actions) => this.#actionsBefore(actions);
+    session.actions.actionsBefore = (actions) => [
+      ...this.#restBefore(actions),
+      ...this.#connectBefore(actions),
+    ];
   }
 
-  #actionsBefore(actions: readonly Action[]): Move[] {
+  #connectBefore([action]: readonly Action[]): Action[] {
+    const { connections, isReplay } = this.session.shown;
+    if (action?.do !== 'send' || isReplay || this.walkthroughs.task !== 'free') return [];
+    const { client } = action;
+    const prompt = connections?.prompts.find((own) => own.client === client);
+    const server = prompt?.server ?? prompt?.chosenServer ?? prompt?.lostServer;
+    return server !== undefined || prompt?.seeksLeader ? [] : [{ do: 'connect', client }];
+  }
+
+  #restBefore(actions: readonly Action[]): Move[] {
     if (this.resting !== undefined) return [];
     const isFirstScreen =
       this.scenarios.sourceScenario === FIRST_SCREEN && this.walkthroughs.task === 'free';

@@ -51,14 +51,20 @@ const lines = $derived.by(() => {
   if (!isBelowSteps) return all;
   // Replies from before these steps leave their room to the text.
   const firstStep = page.story.generated?.steps[0]?.event?.step ?? Infinity;
+  // A command whose reply was lost stays, because the next one may be its retry.
+  const previous = all.findLastIndex(({ input, step }) => input !== undefined && step < firstStep);
+  const retried = page.story.generated && all[previous]?.isLost ? previous : -1;
   return all.filter(
     ({ input, output, step }, place) =>
-      (hasTyped || step >= firstStep) && (input || output || place === all.length - 1),
+      (hasTyped || step >= firstStep || place === retried) &&
+      (input || output || (place === all.length - 1 && !all[place - 1]?.isLost)),
   );
 });
 /** The lines that were entered and are not sent yet. */
 const ahead = $derived(terminal?.ahead ?? []);
 const isEmpty = $derived(lines.length + ahead.length === 0);
+/** Whether the visitor has entered nothing yet. The client may have connected. */
+const isUnused = $derived(ahead.length === 0 && lines.every(({ input }) => input === undefined));
 /** The typed command's entry in the table of Redis commands, for the help text. */
 const row = $derived(commandOf(prompt.commands, text));
 const names = $derived(completions(prompt.commands, text).slice(0, MAX_COMPLETIONS));
@@ -181,13 +187,25 @@ $effect(() => {
     bind:this={list}
     bind:clientHeight={listHeight}
   >
-    {#each lines as { label, input, output, isError, note, event, took, waits }, place (place)}
+    {#each lines as {
+      label,
+      input,
+      output,
+      isError,
+      note,
+      event,
+      took,
+      waits,
+      isLost,
+    }, place (place)}
       <div class="line">
         {#if input !== undefined}
           <pre data-input><span class="soft">{label}</span> <b>{input}</b></pre>
         {/if}
         {#if output !== undefined}
           <pre class={{ bad: isError }} data-reply>{output}</pre>
+        {:else if isLost}
+          <p class="small" data-lost>connection lost</p>
         {:else if note !== undefined}
           <p class="soft small" data-note>{note}</p>
         {:else if waits && isBelowSteps && awaitsReply}
@@ -209,7 +227,7 @@ $effect(() => {
     {/each}
     {#if isEmpty && commandLine.isSuggested}
       <p class="soft small">Send the command below, or type your own.</p>
-    {:else if isEmpty && !isBelowSteps}
+    {:else if isUnused && !isBelowSteps}
       <p class="soft small">Type a Redis command, or try one:</p>
       <div class="examples" translate="no">
         {#each examples as example (example)}
@@ -324,6 +342,9 @@ $effect(() => {
   grid-area: 1 / 2 / 3;
   align-self: end;
   line-height: var(--small);
+}
+[data-lost] {
+  color: var(--warn);
 }
 b {
   font-weight: 600;

@@ -43,7 +43,16 @@ const retryReason = $derived.by((): string => {
   </button>
 {/snippet}
 
-{#if open?.waitsFor === 'reply'}
+{#if open?.waitsFor === 'server'}
+  <div>
+    <p class="soft small" data-waiting>
+      {open.input} waits until
+      {terminal.state?.seeksLeader ? 'Sentinel names a running server' : 'the client has moved'}.
+    </p>
+    {@render skip('Skip', 'Goes to the moment at which it is sent')}
+    {@render close('Stop waiting')}
+  </div>
+{:else if open?.waitsFor === 'reply'}
   <div>
     <p class="soft small" data-waiting>Waiting for the answer. {obstacle}</p>
     {@render skip('Skip', 'Goes to the answer at once')}

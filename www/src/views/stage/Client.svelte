@@ -57,15 +57,22 @@ const letters = $derived(from.length > 0 || (command && requestAt !== 'above') ?
 const reply = $derived(showsReply && says?.command ? says.told : '');
 const request = $derived([shorten(command ?? (says?.short || reply), letters), ...from]);
 const repeats = $derived(client.current != null && client.attempts > 1);
-/** The client's state in a word or a few, which stands with its name. */
+/** Where a Redis client is connected. That of a recording has no connection to show. */
+const whereabouts = $derived(
+  prompt ? `, ${prompt.server ? `at n${prompt.server}` : 'no server'}` : '',
+);
+/** The client's kind or state in a word or a few, which stands with its name. */
 const word = $derived.by((): string => {
+  if (says?.kind === 'redis' && size === 'card') return `Redis client${whereabouts}`;
   if (prompt?.open && prompt.open.waitsFor !== 'reply') return 'waiting';
   if (prompt?.isSubscribed) return 'listening';
   if (client.paused) return 'paused';
   if (says?.lock) return 'has lock';
   if (says?.isResting && awaited == null) return 'idle';
   if (says?.isOfOldCluster) return size === 'card' ? 'client of the old cluster' : 'old';
-  return repeats ? `try ${client.attempts}` : 'client';
+  if (says?.kind === 'redis') return 'Redis';
+  if (repeats) return `try ${client.attempts}`;
+  return says?.kind === 'paper' && size === 'card' ? 'paper’s client' : 'client';
 });
 /** On phones, the server that is asked has a line of its own. */
 const lines = $derived(

@@ -28,7 +28,7 @@ const DESCENT = 5;
     <tspan>c{id}</tspan>
     {cutCommand(withoutPadding(command), 0.6 * (stage.right - stage.left), 13)}:
     <tspan style:fill={waits ? 'var(--soft)' : answerColor(client)}>
-      {shorten(withoutPadding(told), 14)}
+      {shorten(withoutPadding(told), 15)}
     </tspan>
   </text>
 {/each}

@@ -27,11 +27,6 @@ const line = (text: string): string => cutCommand(withoutPadding(text), ROOM + S
     </g>
   {:else}
     <text class="aside" x="22" y="19">{word}</text>
-    {#if says.previous}
-      <text class="aside" x={ROOM} y="19" text-anchor="end">
-        {cutTo(`last: ${says.previous}`, 80, 12)}
-      </text>
-    {/if}
   {/if}
   {#if says.command}
     <text class={['doing', { waits: says.isOfOldCluster }]} y="38">{line(says.command)}</text>
@@ -43,8 +38,13 @@ const line = (text: string): string => cutCommand(withoutPadding(text), ROOM + S
     >
       {line(says.told)}
     </text>
+    {#if says.previous}
+      <text class="aside" x={ROOM} y="56" text-anchor="end">
+        {cutTo(`last: ${says.previous}`, 58, 12)}
+      </text>
+    {/if}
   {:else}
-    <text class="aside" y="38">has sent nothing yet</text>
+    <text class="aside" y="38">{says.told || 'has sent nothing yet'}</text>
   {/if}
 </g>
 

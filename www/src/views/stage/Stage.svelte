@@ -51,6 +51,7 @@ import CatchUp from './CatchUp.svelte';
 import Chips from './Chips.svelte';
 import Client from './Client.svelte';
 import ClientLines from './ClientLines.svelte';
+import Connection from './Connection.svelte';
 import GesturePreview from './GesturePreview.svelte';
 import Holders from './Holders.svelte';
 import KeyLine from './KeyLine.svelte';
@@ -332,14 +333,19 @@ const forwarded = $derived(
 );
 const routeOf = (message: MessageView): Route | undefined =>
   routeBetween(forwarded.get(message.id) ?? message, subject.isBlocked(message.id));
-/**
- * Returns the route from a client to the server of its connection, or else the route of its
- * request.
- */
-function clientRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
+const isOfPaper = (id: number): boolean => clientReplies[id - 1]?.kind === 'paper';
+/** Returns the route of a client's connection, or of the one that has just broken. */
+function connectionRoute(id: number): Route | undefined {
+  const { server, lostServer } = promptOf(id) ?? {};
+  const end = server ?? (isOfPaper(id) ? undefined : lostServer);
+  if (end === undefined || id === hiddenClient) return undefined;
+  return routeBetween({ from: `c${id}`, to: `n${end}` });
+}
+/** Returns the route of a client's request, unless that goes over its connection. */
+function requestRoute({ id, current, lastAnswer, target }: ClientView): Route | undefined {
   const name = `c${id}`;
   const prompt = promptOf(id);
-  if (prompt?.server) return routeBetween({ from: name, to: `n${prompt.server}` });
+  if (prompt?.server && !isOfPaper(id)) return undefined;
   if (!(current ?? (!prompt && lastAnswer))) return undefined;
   const sent = shown.messages.find(({ from, to }) => from === name || to === name);
   return routeBetween(sent ?? { from: name, to: `n${target}` });
@@ -509,9 +515,17 @@ function onkeydown(event: KeyboardEvent): void {
       {/each}
       {#if stage.clientSize === 'full' || stage.clientSize === 'card'}
         {#each clients as client (client.id)}
-          {const route = $derived(clientRoute(client))}
+          {const route = $derived(requestRoute(client))}
           {#if route && !subject.mutesClient(client.id)}
             <path class="route" d={routePath(route)} />
+          {/if}
+        {/each}
+      {/if}
+      {#if stage.clientSize !== 'dot'}
+        {#each clients as { id } (id)}
+          {const route = $derived(connectionRoute(id))}
+          {#if route}
+            <Connection client={id} {route} isBroken={promptOf(id)?.server === undefined} />
           {/if}
         {/each}
       {/if}
