@@ -10,7 +10,7 @@
 //! (Little's law), for the bytes in flight and for the lane's scripts and pops. A lane's *standing
 //! delay* is the shorter of two consecutive round trips, so one slow reply doesn't raise it, and
 //! one fast reply ends it (CoDel; Nichols and Jacobson, 2012). A queued write is refused once the
-//! rest of its timeout is less than a few standing delays. One slow reply alone leaves it at least
+//! rest of its timeout is less than a few standing delays. One slow reply alone leaves it about
 //! half of its timeout to wait.
 //!
 //! A request is *abandoned* if its client no longer waits for the leader's reply, because it has
