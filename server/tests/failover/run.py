@@ -128,7 +128,7 @@ def main() -> None:
     parser.add_argument("flotilla", help="the server's binary")
     parser.add_argument("faults", nargs="+", choices=["kill", "cut-off", "pause"], help="with TLS, unless one is cut-off")
     parser.add_argument("--redis", metavar="REDIS_SERVER", help="run this Redis with Sentinel instead")
-    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of Flotilla")
+    parser.add_argument("--set", action="append", default=[], metavar="NAME=VALUE", help="a setting of the servers")
     parser.add_argument("--sentinel-port", action="store_true", help="ask at Flotilla's ports that are only Sentinels")
     parser.add_argument("--rounds", type=int, default=1)
     parser.add_argument("--seconds", type=float, default=6, help="how long a fault lasts at least")
@@ -142,7 +142,7 @@ def main() -> None:
             # Otherwise Python reads all authorities of the system for each connection.
             os.environ["SSL_CERT_FILE"] = str(folder / "ca.crt")
         if given.redis:
-            store: Store = Redis(given.redis, folder, given.ports)
+            store: Store = Redis(given.redis, folder, given.ports, given.set)
         else:
             store = Flotilla(given.flotilla, folder, given.ports, given.set, given.sentinel_port)
         stack.callback(store.close)

@@ -121,7 +121,7 @@ class Flotilla(Store):
 class Redis(Store):
     """Replicas and Sentinels log in as the user `peer`. A server is cut off while that user may run no command."""
 
-    def __init__(self, program: str, folder: Path, ports: list[int]) -> None:
+    def __init__(self, program: str, folder: Path, ports: list[int], settings: list[str]) -> None:
         super().__init__(program, folder, ports)
         self.sentinels = ports[3:6]
         for node in range(6):
@@ -135,10 +135,11 @@ class Redis(Store):
                 lines += ["appendonly yes", "appendfsync always", 'save ""', "repl-diskless-sync-delay 0"]
                 lines += [f"user peer on >{PASSWORD} ~* &* +@all", "masteruser peer", f"masterauth {PASSWORD}"]
                 lines += [f"replicaof {HOST} {ports[0]}"] if node else []
+                lines += [setting.replace("=", " ", 1) for setting in settings]
             else:
-                settings = {"monitor": f"{HOST} {ports[0]} 2", "auth-user": "peer", "auth-pass": PASSWORD}
-                settings |= {"down-after-milliseconds": "1000", "failover-timeout": "5000"}
-                lines += [f"sentinel {name} {NAME} {value}" for name, value in settings.items()]
+                watch = {"monitor": f"{HOST} {ports[0]} 2", "auth-user": "peer", "auth-pass": PASSWORD}
+                watch |= {"down-after-milliseconds": "1000", "failover-timeout": "5000"}
+                lines += [f"sentinel {name} {NAME} {value}" for name, value in watch.items()]
             (folder / f"{node}.conf").write_text("\n".join(lines))
             self.start(node)
 
