@@ -53,7 +53,13 @@ async function type(page: Page, line: string, reply: string | RegExp): Promise<v
   if (await button(page, 'Skip to reply').isVisible()) await button(page, 'Skip to reply').click();
   await expect(panel(page).locator('.line').last().locator('[data-reply]')).toHaveText(reply);
 }
-const goToLastStep = (page: Page) => page.locator('[data-phase] h3 button').last().click();
+/** Sends a line, and goes to the last of its steps. */
+async function enterAndFollow(page: Page, line: string): Promise<void> {
+  await enter(page, line);
+  await expect(inputs(page).last()).toContainText(line);
+  await settled(page);
+  await page.locator('[data-phase] h3 button').last().click();
+}
 const useRealSpeed = (page: Page) =>
   page.evaluate(() => {
     flotilla.speed = 1;
@@ -164,9 +170,9 @@ test('a client waits and listens, and its connection ends with its server', asyn
   await openSmall(page, SMALL);
   await client(page, 2).click();
   await type(page, 'PING', 'PONG');
+  await page.evaluate(() => flotilla.act({ do: 'connect', client: 1, node: 1 }));
   await client(page, 1).click();
-  await enter(page, 'BLPOP jobs 0');
-  await goToLastStep(page);
+  await enterAndFollow(page, 'BLPOP jobs 0');
   await expect(waiting(page)).toContainText('Waits at n1 for an element');
   await expect(client(page, 1)).toContainText(/waiting\s*BLPOP jobs 0/);
   await expect(play(page, 'Play')).toBeVisible();
@@ -391,8 +397,7 @@ test('commands of all types work, and the cache card shows their members', async
   await type(page, 'ZINCRBY scores 0.2 ada', '"0.30000000000000004"');
   await type(page, 'RPUSH jobs <b>a</b> b c d e f g h i j k l m n o', '(integer) 15');
   await type(page, 'BRPOP jobs 0', '1) "jobs"\n2) "o"');
-  await enter(page, 'BLPOP none 30');
-  await goToLastStep(page);
+  await enterAndFollow(page, 'BLPOP none 30');
   await expect(waiting(page)).toContainText('for an element');
   await button(page, 'Skip').click();
   await expect(replies(page).last()).toHaveText('(nil)');
