@@ -10,11 +10,11 @@
 //! the text. `step_list.rs` merges the drafts of one moment, similar drafts and repetitions. The
 //! [`StepSelector`] does all that on a copy of the run, so looking ahead changes no history.
 //!
-//! Several modules use the chosen steps. `consequences.rs` lists those that follow an action, and its
-//! outcome (`ending.rs`) with what to try next (`next_experiments.rs`, `tour.rs`).
-//! `fates.rs` adds what has become of the Redis clients' commands, and `answers.rs` shortens the
-//! steps for the tour. `command_stages.rs` lists those of one command. The session in `flotilla-view` goes to the next or
-//! previous step.
+//! Several modules use the chosen steps. `consequences.rs` lists those that follow an action, and
+//! its outcome (`ending.rs`) with what to try next (`next_experiments.rs`, `tour.rs`). `fates.rs`
+//! adds what has become of the Redis clients' commands, and `answers.rs` shortens the steps for the
+//! tour. `command_stages.rs` lists those of one command. The session in `flotilla-view` goes to the
+//! next or previous step.
 //!
 //! The simulator also calls the handling of one input a step. Here, that is a [`Moment`]. The tests
 //! that check each fact against the simulator need a session, so they are in `flotilla-view`.

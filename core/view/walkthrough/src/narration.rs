@@ -2,8 +2,8 @@
 //! claim more than the fact does.
 //!
 //! This file has the one complete list of cases. Longer texts are in `servers.rs`, `requests.rs`,
-//! `messages.rs`, `fates.rs` and `ending.rs`, and `events.rs` adds to the captions of events. `tour.rs` has the
-//! tour's own words.
+//! `messages.rs`, `fates.rs` and `ending.rs`, and `events.rs` adds to the captions of events.
+//! `tour.rs` has the tour's own words.
 
 mod ending;
 mod events;

@@ -75,11 +75,11 @@ button {
 [aria-current="true"] {
   background: var(--ground);
 }
-[aria-current="true"] .step {
-  font-weight: 700;
-}
 .step {
   flex: 1;
+}
+[aria-current="true"] .step {
+  font-weight: 700;
 }
 [data-outcome] {
   flex: none;

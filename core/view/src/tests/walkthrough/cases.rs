@@ -108,11 +108,11 @@ const TRANSACTION: &str = "'MULTI', 'INCR visits', 'EXPIRE visits 60', 'EXEC'";
 
 /// Defines the runs. Each ends with the actions whose steps its file shows.
 macro_rules! cases {
-    ($($name:ident($visitor:ident = $start:expr) => $body:expr;)*) => {
+    ($($name:ident($visitor:ident = $start:expr) $(=> $body:expr)?;)*) => {
         const CASES: &[(&str, fn() -> Visitor)] = &[$((stringify!($name), || {
             #[allow(unused_mut)]
             let mut $visitor = $start;
-            $body;
+            $($body;)?
             $visitor
         })),*];
     };
@@ -154,9 +154,9 @@ cases! {
         run.act("'isolate', node = 3").wait(600).act(SET);
 
     // What a Redis client sees.
-    a_lost_reply_hides_an_applied_write(run = interrupted("'INCR visits'", "commits")) => ();
-    a_lost_reply_hides_a_write_that_never_ran(run = interrupted("'INCR visits'", "sends")) => ();
-    a_lost_reply_takes_a_job_with_it(run = interrupted("'BRPOP jobs 0'", "commits")) => ();
+    a_lost_reply_hides_an_applied_write(run = interrupted("'INCR visits'", "commits"));
+    a_lost_reply_hides_a_write_that_never_ran(run = interrupted("'INCR visits'", "sends"));
+    a_lost_reply_takes_a_job_with_it(run = interrupted("'BRPOP jobs 0'", "commits"));
     a_retried_transaction_is_applied_twice(run = interrupted(TRANSACTION, "commits")) =>
         assert!(run.retry());
     a_retried_lock_finds_itself(run = interrupted("'SET lock a NX PX 30000'", "commits")) =>
