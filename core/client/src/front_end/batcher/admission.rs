@@ -10,7 +10,7 @@
 //! (Little's law), for the bytes in flight and for the lane's scripts and pops. A lane's *standing
 //! delay* is the shorter of two consecutive round trips, so one slow reply doesn't raise it, and
 //! one fast reply ends it (CoDel; Nichols and Jacobson, 2012). A queued write is refused once the
-//! rest of its timeout is less than a few standing delays. One slow reply alone leaves it about
+//! rest of its timeout is less than a few standing delays. One slow reply alone leaves it at least
 //! half of its timeout to wait.
 //!
 //! A request is *abandoned* if its client no longer waits for the leader's reply, because it has
@@ -546,9 +546,9 @@ mod tests {
     #[test]
     fn only_a_standing_delay_cuts_the_wait_below_half_and_only_in_its_lane() {
         for (delays, wait) in [
-            (&[1, 600][..], 499),
-            (&[1, 600, 1, 600], 499),
-            (&[100, 200], 400),
+            (&[1, 600][..], 500),
+            (&[1, 600, 1, 600], 500),
+            (&[100, 200], 500),
             (&[900, 900], 333),
             (&[900, 900, 1], 997),
         ] {

@@ -106,9 +106,11 @@ impl LaneEstimator {
         };
 
         // The standing delay lags behind a growing queue, so the latest reply counts too. That may
-        // have met a single stall, so it adds at most half of the timeout to the standing delay.
-        let after_stall = self.standing_delay + Duration(self.request_timeout.0 / 2);
-        let after_latest = self.latest_delay().times(3).min(after_stall);
+        // have met a single stall, so its effect is capped.
+        let after_latest = self
+            .latest_delay()
+            .times(3)
+            .min(Duration(self.request_timeout.0 / 2));
         let most = Duration(self.request_timeout.0 - self.request_timeout.0 / 3);
         let after_standing = self.standing_delay.times(factor);
         after_standing.max(after_latest).min(most)
