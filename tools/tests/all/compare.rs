@@ -86,10 +86,10 @@ fn an_incident_stands_beside_its_simulation() {
            A      116 ms  from 86 ms (seed 2) to 173 ms (seed 10)
            B       2.6 s  from 2 s (seed 2) to 3.8 s (seed 10)
 
-        Commands that failed. The same. Runs with any: 20 of A, 20 of B
+        Commands that failed. No clear difference. Runs with any: 20 of A, 20 of B
            Real        1
            A           1
-           B           1
+           B         1.4  from 1 (seed 1) to 5 (seed 15)
 
         Time to catch up. B is shorter for 20 of 20 seeds
            A       13 ms  from 7.5 ms (seed 3) to 26 ms (seed 6)
