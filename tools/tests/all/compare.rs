@@ -84,7 +84,7 @@ fn an_incident_stands_beside_its_simulation() {
         Longest wait of a client. B is longer for 20 of 20 seeds
            Real   106 ms
            A      116 ms  from 86 ms (seed 2) to 173 ms (seed 10)
-           B       2.6 s  from 2 s (seed 2) to 3.8 s (seed 10)
+           B       2.6 s  from 2 s (seed 2) to 4 s (seed 15)
 
         Commands that failed. No clear difference. Runs with any: 20 of A, 20 of B
            Real        1
@@ -95,19 +95,19 @@ fn an_incident_stands_beside_its_simulation() {
            A       13 ms  from 7.5 ms (seed 3) to 26 ms (seed 6)
            B           0
 
-        Usual time of a write. B is longer for 20 of 20 seeds
+        Usual time of a write. B is longer for 19 of 20 seeds
            Real   2.7 ms
-           A      1.9 ms  from 1.8 ms (seed 4) to 1.9 ms (seed 20)
-           B      2.3 ms  from 2.2 ms (seed 1) to 2.5 ms (seed 9)
+           A      1.9 ms  from 1.8 ms (seed 16) to 1.9 ms (seed 20)
+           B      2.3 ms  from 1.9 ms (seed 15) to 2.6 ms (seed 19)
 
         Answers per second. B has fewer for 20 of 20 seeds
            Real       42
            A          42  from 42 (seed 8) to 42 (seed 4)
-           B          27  from 19 (seed 10) to 32 (seed 2)
+           B          27  from 17 (seed 15) to 33 (seed 2)
 
         Messages per second. B has fewer for 20 of 20 seeds
-           A         380  from 378 (seed 18) to 384 (seed 11)
-           B         199  from 168 (seed 10) to 226 (seed 2)
+           A         380  from 378 (seed 18) to 384 (seed 2)
+           B         204  from 173 (seed 19) to 228 (seed 2)
 
         Time without a leader. B is longer for 20 of 20 seeds
            A      134 ms  from 106 ms (seed 2) to 192 ms (seed 10)
@@ -118,7 +118,7 @@ fn an_incident_stands_beside_its_simulation() {
         Usual time of a read: Real 2.1 ms, A 1.5 ms, B 1.5 ms. No clear difference
         Hit rate: A 92%, B 92%. The same
         Outdated reads: A 0, B 0. The same
-        Data in the cache: A 104 bytes, B 132 bytes. B has more for 20 of 20 seeds
+        Data in the cache: A 104 bytes, B 118 bytes. B has more for 18 of 20 seeds
         99th percentile: Real 106 ms, A 116 ms, B 2.6 s. B is longer for 20 of 20 seeds
 
         All rows count the 110 commands of 2 s around the incident.
