@@ -77,7 +77,7 @@ test('the card chooses the server, and the box and the line show it', async ({ p
   await button(page, 'Request').click();
   await commandField(page).fill('GET a');
   await commandField(page).press('Enter');
-  await expect(client(page)).toContainText('paper’s client');
+  await expect(client(page)).toContainText("paper's client");
 });
 
 test('a lost reply is retried as one edit, and leads to its cure', async ({ page }) => {

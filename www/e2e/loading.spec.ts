@@ -101,7 +101,7 @@ for (const [width, height] of [
     const release = await holdBack(page, /\/page-[^/]*\.js$/);
     await page.goto(host.address, { waitUntil: 'commit' });
     const card = page.getByRole('region', { name: 'First steps' });
-    await expect(card.getByText(/^Raft keeps/)).toBeVisible();
+    await expect(card.getByText(/^They take Redis commands/)).toBeVisible();
     await page.evaluate(() => document.fonts.ready);
     const early = await boxOf(card);
 

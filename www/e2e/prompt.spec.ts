@@ -174,7 +174,7 @@ test('a client waits and listens, and its connection ends with its server', asyn
   await client(page, 1).click();
   await enterAndFollow(page, 'BLPOP jobs 0');
   await expect(waiting(page)).toContainText('Waits at n1 for an element');
-  await expect(client(page, 1)).toContainText(/waiting\s*BLPOP jobs 0/);
+  await expect(client(page, 1)).toContainText(/BLPOP jobs 0\s*waiting/);
   await expect(play(page, 'Play')).toBeVisible();
   await enter(page, 'SUBSCRIBE news');
   await expect(inputs(page)).toHaveCount(2);
@@ -184,6 +184,7 @@ test('a client waits and listens, and its connection ends with its server', asyn
   await page.evaluate(() => flotilla.act({ do: 'crash', node: 2 }));
   await client(page, 2).click();
   await expect(panel(page)).toContainText('n2 is down, so the connection was closed.');
+  await page.evaluate(() => flotilla.act({ do: 'connect', client: 2, node: 3 }));
   await type(page, 'RPUSH jobs mail', '(integer) 1');
   await button(page, 'Resume run').click();
   await expect(client(page, 1)).toContainText('listening');

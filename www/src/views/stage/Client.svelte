@@ -72,7 +72,7 @@ const word = $derived.by((): string => {
   if (says?.isOfOldCluster) return size === 'card' ? 'client of the old cluster' : 'old';
   if (says?.kind === 'redis') return 'Redis';
   if (repeats) return `try ${client.attempts}`;
-  return says?.kind === 'paper' && size === 'card' ? 'paper’s client' : 'client';
+  return says?.kind === 'paper' && size === 'card' ? "paper's client" : 'client';
 });
 /** On phones, the server that is asked has a line of its own. */
 const lines = $derived(
