@@ -152,7 +152,9 @@ impl Display for AsCommand<'_> {
                 write!(f, "SCAN {} COUNT {limit}", after.0)
             }
             Operation::Read(query) => query.fmt(f),
-            Operation::Subscriptions(change) => subscriptions(f, change),
+            Operation::Subscriptions(change) if let Some(command) = subscription(change) => {
+                command.fmt(f)
+            }
             Operation::Unchanged { key, .. } => RedisCommand::new(command("WATCH", [key])).fmt(f),
             Operation::Batch(all) if is_transaction(all) => transaction(f, all),
             Operation::Batch(all) => {
@@ -193,18 +195,20 @@ fn transaction(f: &mut Formatter<'_>, all: &[Operation]) -> Result {
     f.write_str("EXEC")
 }
 
-fn subscriptions(f: &mut Formatter<'_>, change: &SubscriptionChange) -> Result {
+/// Returns the command that asks for a change. No command ends the subscriptions of an earlier run.
+fn subscription(change: &SubscriptionChange) -> Option<String> {
     let (scope, verb) = match *change {
         SubscriptionChange::Add { scope, .. } => (Some(scope), "SUBSCRIBE"),
         SubscriptionChange::Remove { scope, .. } => (scope, "UNSUBSCRIBE"),
-        SubscriptionChange::End(_) => return f.write_str("end old subscriptions"),
+        SubscriptionChange::End(_) => return None,
     };
-    f.write_str(match scope {
+    let prefix = match scope {
         Some(Scope::Pattern) => "P",
         Some(Scope::Shard) => "S",
         Some(Scope::Channel) | None => "",
-    })?;
-    RedisCommand::new(command(verb, change.names())).fmt(f)
+    };
+    let unscoped = RedisCommand::new(command(verb, change.names()));
+    Some(format!("{prefix}{unscoped}"))
 }
 
 fn several(f: &mut Formatter<'_>, all: &[Operation]) -> Result {

@@ -31,7 +31,7 @@ pub struct ClientCommands {
     pub subscriber: Option<Subscriber>,
     reader: Reader,
     commands: Commands,
-    /// For each line that has not left yet, its connection and the number of its action.
+    /// The lines that have not left the client yet, each as its connection and its action's number.
     unsent: VecDeque<(u32, usize)>,
     /// The connections on which a `send` has been used.
     connections: SmallSet<u32>,
