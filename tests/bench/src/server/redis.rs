@@ -64,7 +64,8 @@ fn run_for(port: u16, load: Load, target_seconds: f64) -> Result<Measurement> {
         let measured = benchmark(port, load, batches * batch)?;
         requests += measured.requests;
         let seconds = measured.requests as f64 / measured.per_second;
-        if seconds > target_seconds / 2.0 {
+        // redis-benchmark reports a rate of 0 for a run of less than a millisecond.
+        if measured.per_second > 0.0 && seconds > target_seconds / 2.0 {
             return Ok(Measurement {
                 requests,
                 ..measured
