@@ -23,6 +23,9 @@ class Store(ABC):
     def __init__(self, program: str, folder: Path, ports: list[int]) -> None:
         self.program, self.folder, self.ports = program, folder, ports
         self.processes: dict[int, subprocess.Popen[bytes]] = {}
+        self.cut_off: int | None = None
+        # The loop keeps only weak references to its tasks.
+        self.relays: list[asyncio.Task[None] | None] = []
         self.authority = str(folder / "ca.crt") if (folder / "ca.crt").exists() else ""
         tls = {"ssl": True, "ssl_ca_certs": self.authority} if self.authority else {}
         self.clients = [redis.Redis(HOST, port, password=PASSWORD, socket_timeout=30, **tls) for port in ports]
@@ -31,10 +34,17 @@ class Store(ABC):
     def arguments(self, node: int) -> list[str]: ...
 
     @abstractmethod
-    def set_cut_off(self, node: int, is_cut_off: bool) -> None: ...
+    async def relay(self, node: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None: ...
 
     @abstractmethod
     def is_whole(self) -> bool: ...
+
+    def start_relays(self, ports: list[int]) -> None:
+        """Puts a relay in front of each server, unless they use TLS."""
+        loop = asyncio.new_event_loop()
+        for node in [] if self.authority else NODES:
+            loop.run_until_complete(asyncio.start_server(partial(self.relay, node), HOST, ports[node]))
+        threading.Thread(target=loop.run_forever, daemon=True).start()
 
     def start(self, node: int) -> None:
         with open(self.folder / f"server{node}.log", "ab") as log:
@@ -50,7 +60,7 @@ class Store(ABC):
         elif fault == "pause":
             self.processes[node].send_signal(signal.SIGSTOP)
         else:
-            self.set_cut_off(node, True)
+            self.cut_off = node
 
     def repair(self, node: int, fault: str) -> None:
         if fault == "kill":
@@ -58,7 +68,7 @@ class Store(ABC):
         elif fault == "pause":
             self.processes[node].send_signal(signal.SIGCONT)
         else:
-            self.set_cut_off(node, False)
+            self.cut_off = None
 
     def close(self) -> None:
         for node in self.processes:
@@ -71,13 +81,7 @@ class Flotilla(Store):
     def __init__(self, program: str, folder: Path, ports: list[int], settings: list[str], sentinel_port: bool) -> None:
         super().__init__(program, folder, ports)
         self.sentinels, self.settings = ports[9:] if sentinel_port else ports[:3], settings
-        self.cut_off: int | None = None
-        # The loop keeps only weak references to its tasks.
-        self.relays: list[asyncio.Task[None] | None] = []
-        loop = asyncio.new_event_loop()
-        for node in [] if self.authority else NODES:
-            loop.run_until_complete(asyncio.start_server(partial(self.relay, node), HOST, ports[3 + node]))
-        threading.Thread(target=loop.run_forever, daemon=True).start()
+        self.start_relays(ports[3:6])
         for node in NODES:
             self.start(node)
 
@@ -111,19 +115,18 @@ class Flotilla(Store):
             answers, onward = await asyncio.open_connection(HOST, self.ports[6 + node])
             await asyncio.gather(copy(reader, onward, greeting), copy(answers, writer, b""))
 
-    def set_cut_off(self, node: int, is_cut_off: bool) -> None:
-        self.cut_off = node if is_cut_off else None
-
     def is_whole(self) -> bool:
         return all(client.set("whole", 1) and client.sentinel_masters() for client in self.clients[:3])
 
 
 class Redis(Store):
-    """Replicas and Sentinels log in as the user `peer`. A server is cut off while that user may run no command."""
+    """Replicas and Sentinels log in as the user `peer`. The relay of a master that is cut off holds their bytes back."""
 
     def __init__(self, program: str, folder: Path, ports: list[int], settings: list[str]) -> None:
         super().__init__(program, folder, ports)
         self.sentinels = ports[3:6]
+        announced = ports[:3] if self.authority else ports[6:9]
+        self.start_relays(announced)
         for node in range(6):
             (folder / str(node)).mkdir()
             lines = [f"dir {folder}/{node}", f"bind {HOST}", f"port {ports[node]}", f"requirepass {PASSWORD}"]
@@ -134,10 +137,11 @@ class Redis(Store):
             if node in NODES:
                 lines += ["appendonly yes", "appendfsync always", 'save ""', "repl-diskless-sync-delay 0"]
                 lines += [f"user peer on >{PASSWORD} ~* &* +@all", "masteruser peer", f"masterauth {PASSWORD}"]
-                lines += [f"replicaof {HOST} {ports[0]}"] if node else []
+                lines += [f"replica-announce-port {announced[node]}"]
+                lines += [f"replicaof {HOST} {announced[0]}"] if node else []
                 lines += [setting.replace("=", " ", 1) for setting in settings]
             else:
-                watch = {"monitor": f"{HOST} {ports[0]} 2", "auth-user": "peer", "auth-pass": PASSWORD}
+                watch = {"monitor": f"{HOST} {announced[0]} 2", "auth-user": "peer", "auth-pass": PASSWORD}
                 watch |= {"down-after-milliseconds": "1000", "failover-timeout": "5000"}
                 lines += [f"sentinel {name} {NAME} {value}" for name, value in watch.items()]
             (folder / f"{node}.conf").write_text("\n".join(lines))
@@ -146,9 +150,22 @@ class Redis(Store):
     def arguments(self, node: int) -> list[str]:
         return [f"{self.folder}/{node}.conf", *([] if node in NODES else ["--sentinel"])]
 
-    def set_cut_off(self, node: int, is_cut_off: bool) -> None:
-        self.clients[node].execute_command("ACL SETUSER", "peer", "-@all" if is_cut_off else "+@all")
-        self.clients[node].client_kill_filter(user="peer")
+    async def relay(self, node: int, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
+        is_peer = False
+
+        async def copy(source: asyncio.StreamReader, sink: asyncio.StreamWriter) -> None:
+            nonlocal is_peer
+            with contextlib.closing(sink), contextlib.suppress(OSError):
+                while (data := await source.read(1 << 16)) and not sink.is_closing():
+                    is_peer |= source is reader and b"\r\npeer\r\n" in data
+                    while is_peer and self.cut_off == node:
+                        await asyncio.sleep(0.01)
+                    sink.write(data)
+
+        self.relays.append(asyncio.current_task())
+        with contextlib.closing(writer), contextlib.suppress(OSError):
+            answers, onward = await asyncio.open_connection(HOST, self.ports[node])
+            await asyncio.gather(copy(reader, onward), copy(answers, writer))
 
     def is_whole(self) -> bool:
         links = [client.info("replication").get("master_link_status") for client in self.clients[:3]]
