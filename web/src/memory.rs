@@ -4,9 +4,18 @@
 //! engine creates its view of the memory again. That took half the time of a busy run.
 
 use cap::Cap;
+#[cfg(not(target_arch = "wasm32"))]
 use std::alloc::System;
+#[cfg(target_arch = "wasm32")]
+use talc::wasm::{WasmDynamicTalc, new_wasm_dynamic_allocator};
 
-/// Counts the bytes in use: a wasm module can't return memory, so its size does not shrink.
+/// Counts the bytes in use: a wasm module can't return memory, so its size does not shrink. Talc is
+/// faster than the standard library's allocator for WebAssembly.
+#[cfg(target_arch = "wasm32")]
+#[global_allocator]
+static ALLOCATOR: Cap<WasmDynamicTalc> = Cap::new(new_wasm_dynamic_allocator(), usize::MAX);
+
+#[cfg(not(target_arch = "wasm32"))]
 #[global_allocator]
 static ALLOCATOR: Cap<System> = Cap::new(System, usize::MAX);
 

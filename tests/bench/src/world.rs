@@ -37,11 +37,11 @@ pub(crate) fn compare(seconds: u64, rounds: usize) {
     let pace = native * seconds as f64 / steps as f64;
     println!("  native {native:>12.0} steps/s, {pace:.0} simulated seconds per second");
     if has_wasm {
-        let wasm = super::median(wasm);
-        println!(
-            "  wasm   {wasm:>12.0} steps/s, {:.2} of native",
-            wasm / native
-        );
+        for (index, which) in ["first", "second"].into_iter().enumerate() {
+            let rate = super::median(wasm.iter().map(|rates| rates[index]).collect());
+            let share = rate / native;
+            println!("  wasm   {rate:>12.0} steps/s, {share:.2} of native, in the {which} run");
+        }
     } else {
         println!("  wasm   not measured: build the page first (`cargo xtask build`)");
     }
@@ -71,13 +71,15 @@ fn run(text: &str, seconds: u64) -> (f64, u64) {
     (steps as f64 / elapsed, steps)
 }
 
-fn run_wasm(text: &str, seconds: u64) -> f64 {
+/// Returns the steps per second of two runs in one new process.
+fn run_wasm(text: &str, seconds: u64) -> [f64; 2] {
     let output = Command::new("node")
         .args([SCRIPT, &seconds.to_string(), text])
         .output();
     let output = output.expect("node runs: it builds the page too");
     let printed = String::from_utf8_lossy(&output.stdout);
-    printed.trim().parse().unwrap_or_else(|_| {
+    let rates = Vec::from_iter(printed.lines().filter_map(|line| line.parse::<f64>().ok()));
+    rates.try_into().unwrap_or_else(|_| {
         panic!(
             "{SCRIPT} printed {printed:?} and {:?}",
             String::from_utf8_lossy(&output.stderr)
