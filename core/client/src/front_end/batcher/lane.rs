@@ -111,9 +111,13 @@ impl LaneEstimator {
             .latest_delay()
             .times(3)
             .min(Duration(self.request_timeout.0 / 2));
+
+        // Behind a standing queue, a slower reply shows growth, and the next may be slower still.
+        let after_growth =
+            self.standing_delay + self.latest_delay().min(self.standing_delay.times(3));
         let most = Duration(self.request_timeout.0 - self.request_timeout.0 / 3);
         let after_standing = self.standing_delay.times(factor);
-        after_standing.max(after_latest).min(most)
+        after_standing.max(after_latest).max(after_growth).min(most)
     }
 
     /// The most operations in flight, not counting plain writes.
