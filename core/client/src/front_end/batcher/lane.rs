@@ -113,8 +113,10 @@ impl LaneEstimator {
             .min(Duration(self.request_timeout.0 / 2));
 
         // Behind a standing queue, a slower reply shows growth, and the next may be slower still.
-        let after_growth =
-            self.standing_delay + self.latest_delay().min(self.standing_delay.times(3));
+        let after_growth = self
+            .latest_delay()
+            .min(self.standing_delay.times(3))
+            .times(2);
         let most = Duration(self.request_timeout.0 - self.request_timeout.0 / 3);
         let after_standing = self.standing_delay.times(factor);
         after_standing.max(after_latest).max(after_growth).min(most)
