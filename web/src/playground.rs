@@ -109,10 +109,10 @@ impl Playground {
         to_js(&self.0.scenario())
     }
 
-    /// Returns the place and the timeline marker of each action of `scenario`.
-    #[wasm_bindgen(js_name = actionFacts, unchecked_return_type = "ActionFacts[]")]
-    pub fn action_facts(&self) -> Result<JsValue, JsError> {
-        to_js(&self.0.action_facts())
+    /// Like `scenario`, but leaves out the actions that the last call has already described.
+    #[wasm_bindgen(js_name = scenarioChange, unchecked_return_type = "ScenarioChange")]
+    pub fn scenario_change(&mut self) -> Result<JsValue, JsError> {
+        to_js(&self.0.scenario_change())
     }
 
     /// Returns a `PageUpdate` as JSON text, which crosses from a worker to the playground faster

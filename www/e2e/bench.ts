@@ -6,9 +6,18 @@ import { readdirSync, readFileSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import { type Browser, type CDPSession, expect, type Page, test } from '@playwright/test';
+import type { Action } from '../src/engine/core';
 import { HEADER } from '../src/state/share/newest-level';
 import { ADDRESS } from './browser';
-import { CROWD, scenario as choose, open as visit } from './cluster';
+import {
+  CROWD,
+  scenario as choose,
+  command,
+  commandField,
+  panel,
+  settled,
+  open as visit,
+} from './cluster';
 import { Host } from './host';
 import { RealCluster } from './real-cluster';
 
@@ -45,9 +54,9 @@ declare const flotilla: {
   step: number;
   speed: number;
   playing: boolean;
-  open: (text: string) => Promise<boolean>;
+  open: (text: string, at?: { byHand: number[] }) => Promise<boolean>;
   goTo: (time: number) => Promise<void>;
-  act: (action: { do: 'heal' }) => Promise<boolean>;
+  act: (action: Action) => Promise<boolean>;
   togglePlay: () => void;
 };
 
@@ -277,6 +286,124 @@ test('steps', async ({ browser }) => {
   await measureSteps(browser, 'on the ring', 0);
   await measureSteps(browser, 'in Logs', 1);
 });
+
+/** Opens a run at its end, in which the visitor has sent `count` commands. */
+async function openAfterCommands(browser: Browser, count: number): Promise<Page> {
+  const byHand = Array.from({ length: count }, (_, index) => index + 1);
+  const actions = byHand.map(
+    (n) => `{ at = "${500 + 20 * n}ms", do = "send", client = 1, lines = ["SET k${n % 20} ${n}"] }`,
+  );
+  const text = `${HEADER}
+# A file with comments takes longer to write.
+name = "By hand"
+seed = 856
+end = "600s"
+nodes = 3
+actions = [${actions.join(',\n')}]
+`;
+  const page = await open(browser);
+  await page.evaluate(
+    async ({ text, byHand }) => {
+      await flotilla.open(text, { byHand });
+      await flotilla.goTo((1_000 + 20 * byHand.length) * 1_000);
+    },
+    { text, byHand },
+  );
+  return page;
+}
+
+async function timeOf(work: () => Promise<unknown>): Promise<number> {
+  const begun = performance.now();
+  await work();
+  return performance.now() - begun;
+}
+
+for (const earlier of [10, 300, 3_000]) {
+  test(`an action after ${earlier} others`, async ({ browser }) => {
+    const page = await openAfterCommands(browser, earlier);
+    const times = await page.evaluate(async () => {
+      const list: number[] = [];
+      for (let at = 0; at < 60; at += 1) {
+        const begun = performance.now();
+        await flotilla.act({ do: 'send', client: 1, lines: [`SET pet ${at}`] });
+        // The page updates itself and saves the run before a timer's turn.
+        await new Promise((done) => setTimeout(done));
+        list.push(performance.now() - begun);
+        await flotilla.goTo(flotilla.time + 20_000);
+        await new Promise((done) => setTimeout(done, 50));
+      }
+      return list;
+    });
+    const action = median(times.slice(10));
+    row(`an action after ${earlier} others`, ms(action), '16 ms', action <= 16);
+
+    await page.locator('[data-client="1"]').click();
+    await commandField(page).fill('INCR visits');
+    const next = page.locator('[data-next-step]');
+    const typed = await timeOf(async () => {
+      await commandField(page).press('Enter');
+      await page.waitForFunction(() => document.querySelector('[data-next-step]'));
+      await settled(page);
+    });
+    row('  a typed command, until its first step', ms(typed), '100 ms', typed <= 100);
+
+    const heading = panel(page).locator('[aria-current="step"] h3');
+    while (!(await heading.textContent())?.includes('commits')) {
+      await next.click();
+      await settled(page);
+    }
+    await page.locator('[aria-current="step"]').focus();
+    await command(page, 'Crash n1');
+    await settled(page);
+    while (await next.isEnabled()) {
+      await next.click();
+      await settled(page);
+    }
+    const moments = await timeOf(async () => {
+      await panel(page)
+        .getByRole('button', { name: /crashed earlier, or later/ })
+        .click();
+      await page.waitForFunction(() =>
+        document.querySelector('[data-panel] [role="status"]')?.textContent?.includes('connection'),
+      );
+    });
+    row('  the list of its crash moments', ms(moments), '1000 ms', moments <= 1_000);
+    await page.close();
+  });
+}
+
+test('a search for a failure', async ({ browser }) => {
+  const seconds = 10;
+  const page = await open(browser);
+  await page.keyboard.press('f');
+  await panel(page).getByText('Options').click();
+  await panel(page).getByRole('textbox', { name: 'First seed' }).fill('0');
+  await panel(page).getByRole('button', { name: 'Start' }).click();
+  await page.waitForTimeout(seconds * 1_000);
+  const runs = Number(await panel(page).locator('[data-runs]').getAttribute('data-runs'));
+  row('runs a second in a search', (runs / seconds).toFixed(1), '1', runs >= seconds);
+  await page.close();
+});
+
+for (const id of ['leader-crash', 'rough-weather']) {
+  test(`a comparison of ${id}`, async ({ browser }) => {
+    const page = await open(browser);
+    await choose(page, id);
+    await command(page, 'Compare two variants');
+    const view = page.getByRole('region', { name: 'Comparison of A and B' });
+    const finished = view.and(page.locator('[aria-busy="false"]'));
+    await finished.waitFor();
+
+    await view.getByLabel('Election timeout in B').fill('1s');
+    const time = await timeOf(async () => {
+      await page.keyboard.press('Enter');
+      await view.and(page.locator('[aria-busy="true"]')).waitFor();
+      await page.waitForFunction(() => !document.querySelector('section[aria-busy="true"]'));
+    });
+    row(`20 runs of another variant of ${id}`, ms(time), '5000 ms', time <= 5_000);
+    await page.close();
+  });
+}
 
 test('seeking', async ({ browser }) => {
   const page = await open(browser, MILLION);

@@ -10,14 +10,12 @@ import {
   type Edit,
   type EditHistory,
   MAX_EDITS,
-  MAX_SAVED_BYTES,
   NO_EDITS,
-  parseEditHistory,
-  toSaved,
   type Version,
   versionIds,
   withEdit,
 } from '../src/state/session/edit-history';
+import { MAX_SAVED_BYTES, parseEditHistory, toSaved } from '../src/state/session/saved-history';
 import { type Action, initSync, Playground } from '../src/wasm/flotilla_web.js';
 import { generator } from './generator';
 
@@ -74,6 +72,9 @@ const EDITS: Record<string, (core: Playground, pick: Pick) => unknown> = {
   story: (core) => core.returnToStory(),
 };
 
+const reloaded = (history: EditHistory): EditHistory =>
+  parseEditHistory(JSON.parse(JSON.stringify(toSaved(history))));
+
 /** A run with its history. It calls the core as `Edits` does. */
 class Run {
   core: Playground;
@@ -126,8 +127,9 @@ class Run {
     this.core.free();
     this.core = new Playground(toml);
     this.core.restoreByHand(Uint32Array.from(byHand));
-    this.history = JSON.parse(JSON.stringify(toSaved(this.history)));
-    expect(parseEditHistory(this.history)).toEqual(this.history);
+    const whole = JSON.stringify(this.history, (key, value) => (key === 'id' ? undefined : value));
+    this.history = reloaded(this.history);
+    expect(this.history).toEqual(JSON.parse(whole));
   }
 }
 
@@ -210,14 +212,37 @@ for (const [file, kinds] of Object.entries(SCENARIOS)) {
 
 test('the history keeps 50 edits, and saves the latest that fit in 1 MiB', () => {
   const edits = Array.from({ length: 60 }, (_, index): Edit => {
-    // Each letter takes two bytes.
-    const toml = 'é'.repeat(50_000);
+    // Each letter takes two bytes, and no version has one in common with the next.
+    const toml = (index % 2 ? 'é' : 'ü').repeat(50_000);
     return { name: `${index}`, added: 0, version: { toml, byHand: [], time: 0 } };
   });
   const history = edits.reduce(withEdit, NO_EDITS);
   expect(history.undo).toEqual(edits.slice(10));
 
-  const saved = toSaved(history);
-  expect(saved.undo).toEqual(edits.slice(50));
-  expect(Buffer.byteLength(JSON.stringify(saved))).toBeLessThan(MAX_SAVED_BYTES);
+  expect(reloaded(history).undo).toEqual(edits.slice(50));
+  expect(Buffer.byteLength(JSON.stringify(toSaved(history)))).toBeLessThan(MAX_SAVED_BYTES);
+});
+
+test('the saved history of a long run has its earlier actions only once', () => {
+  // The two emoji share their first UTF-16 code unit, so a difference begins inside a character.
+  const edits = Array.from({ length: MAX_EDITS }, (_, index): Edit => {
+    const byHand = Array.from({ length: 3_000 + index }, (_, at) => at + 1);
+    const rows = byHand.map((number) => `SET key ${number}\n`).join('');
+    const toml = `${rows}${index % 2 ? '😀' : '😁'}\n[raft]\n`;
+    return { name: `${index}`, added: 1, version: { toml, byHand, time: 0 } };
+  });
+  const history = edits.reduce(withEdit, NO_EDITS);
+
+  expect(reloaded(history)).toEqual(history);
+  const ofOne = JSON.stringify(edits.at(-1)).length;
+  expect(JSON.stringify(toSaved(history)).length).toBeLessThan(1.25 * ofOne);
+});
+
+test('a saved difference that fits no version counts as damage', () => {
+  const version = { toml: 'abc', byHand: [], time: 0 };
+  const tooLong = { ...version, toml: { keptBefore: 2, inserted: '', keptAfter: 2 } };
+  for (const versions of [[tooLong, version], [tooLong]]) {
+    const undo = versions.map((version) => ({ name: 'x', added: 0, version }));
+    expect(() => parseEditHistory({ undo, redo: [] })).toThrow('not a patch');
+  }
 });

@@ -45,7 +45,7 @@ class LocalCore implements Core {
     const update = { ...JSON.parse(core.update(servers)), stage: core.stage() };
     if (this.#changes === core.changes()) return update;
     this.#changes = core.changes();
-    const file = { toml: core.toml(), scenario: core.scenario(), actionFacts: core.actionFacts() };
+    const file = { toml: core.toml(), scenario: core.scenario() };
     return { ...update, scenarioFile: file };
   }
 }

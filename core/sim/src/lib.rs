@@ -66,8 +66,8 @@ pub use scenario::{
     Action, Answer, Application, AsCommand, CommandLine, DiskConfig, DiskPart, Distribution,
     Exercise, Expect, Field, FieldKind, Gaps, Keep, LinkChange, Operation, Origin, Question,
     ReadPath, Scenario, ScenarioError, ScenarioFile, Story, StoryStage, StoryStep, SyntaxError,
-    Task, TimedAction, VERSION, Verb, Warning, WhatIf, Workload, bounds, editing, is_transaction,
-    own_actions,
+    Task, TimedAction, VERSION, Verb, Warning, WhatIf, Workload, WrittenScenario, bounds, editing,
+    is_transaction, own_actions,
 };
 pub use timeline::branch::{Branch, branch_point};
 pub use timeline::{Checkpoints, Observer, Replay, StepTimes, Timeline};

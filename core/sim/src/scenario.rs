@@ -81,3 +81,4 @@ pub use story::{Story, StoryStage, StoryStep, WhatIf};
 pub use syntax::SyntaxError;
 pub(super) use validate::{MAX_CONNECTIONS, check_counts, count_operations};
 pub use workload::{Distribution, Gaps, Workload};
+pub use write::WrittenScenario;

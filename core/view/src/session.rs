@@ -4,6 +4,7 @@
 //! simulated step. Each subject has a file of its own:
 //!
 //! - `frame_diff.rs` sends what changed on the screen, and `event_log.rs` keeps events and marks.
+//! - `scenario_file.rs` writes the run's scenario, and sends what changed in it.
 //! - `search.rs` goes to the next key event.
 //! - `actions.rs` removes and moves actions, and `branches.rs` keeps other histories of the run.
 //! - `branch_diff.rs` compares two branches, and `experiment.rs` two sets of settings.
@@ -28,7 +29,7 @@ use flotilla_frame::frame::logs::Logs;
 use flotilla_frame::frame::{cache, messages, series};
 use flotilla_frame::model::{
     CacheRowView, ComparisonView, EventView, ExportView, MessageDetail, PolicyView, SavedTest,
-    ScenarioView, SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
+    SeriesView, SettingChange, SettingsTable, WhyView, WindowView,
 };
 use flotilla_frame::observer::RunObserver;
 use flotilla_frame::settings;
@@ -64,6 +65,7 @@ mod origin;
 pub(super) mod prompt;
 mod recording;
 mod recovery;
+mod scenario_file;
 mod search;
 mod stage;
 mod story;
@@ -81,6 +83,7 @@ use exercise::OpenExercise;
 use frame_diff::FrameDiff;
 pub use frame_diff::Look;
 pub use recovery::Stops;
+use scenario_file::SentActions;
 use search::Search;
 use stage::WantedKeys;
 use story::OpenStory;
@@ -94,6 +97,7 @@ pub struct Session {
     timeline: Timeline<RunObserver>,
     log: EventLog,
     frame_diff: FrameDiff,
+    sent_actions: SentActions,
     logs: Logs,
     diagram: Diagram,
     search: Option<Search>,
@@ -131,6 +135,7 @@ impl Session {
             timeline: Timeline::of(world, RunObserver::default()),
             log: EventLog::default(),
             frame_diff: FrameDiff::default(),
+            sent_actions: SentActions::default(),
             logs: Logs::default(),
             diagram: Diagram::default(),
             search: None,
@@ -438,64 +443,12 @@ impl Session {
         self.changes
     }
 
-    /// Returns the run as a scenario file, with everything that was done by hand, and the comments
-    /// of the file that was opened.
-    #[must_use]
-    pub fn toml(&self) -> String {
-        let exercise = self.exercise_file().map(|file| file.to_toml());
-        self.toml_with(&exercise.unwrap_or_else(|| self.story_toml()))
-    }
-
-    /// Returns the run as a scenario file for the editor. Unlike `toml`, it writes the story as
-    /// belonging to this run, even if the reader has changed the run since.
-    #[must_use]
-    pub fn text(&self) -> String {
-        self.toml_with(&self.own_story_toml())
-    }
-
-    fn toml_with(&self, tables: &str) -> String {
-        let written = self.shared_scenario().to_toml() + tables;
-        self.comments.added_to(&written)
-    }
-
     /// Returns the run as a scenario that expects what is true at its end.
     ///
     /// # Errors
     /// The end is too far away for a test.
     pub fn as_test(&self) -> Result<SavedTest, ConfigError> {
         save_as_test::as_test(&self.shared_scenario(), self.timeline.cursor())
-    }
-
-    #[must_use]
-    pub fn scenario(&self) -> ScenarioView {
-        let scenario = self.timeline.world().scenario();
-        let mutants = if self.exercise.as_ref().is_some_and(OpenExercise::hides_bug) {
-            Vec::new()
-        } else {
-            scenario
-                .mutants
-                .bugs()
-                .map(|bug| bug.name().into())
-                .collect()
-        };
-
-        let is_of_other_release = !scenario.origin.is_current();
-        let changed = if is_of_other_release {
-            ""
-        } else {
-            &scenario.notice
-        };
-
-        ScenarioView {
-            name: scenario.name.clone(),
-            about: scenario.about.clone(),
-            seed: scenario.seed,
-            nodes: scenario.nodes,
-            actions: self.actions(),
-            mutants,
-            notice: format!("{changed} {}", self.notice).trim().into(),
-            is_of_other_release,
-        }
     }
 
     /// Returns the digest of all events until the moment shown.

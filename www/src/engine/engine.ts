@@ -3,7 +3,7 @@
  * If the core panics, or its worker fails or falls silent, the page needs another engine.
  */
 
-import type { ConnectionsView, LogsView, PageUpdate } from './core';
+import type { ActionView, ConnectionsView, LogsView, PageUpdate, ScenarioChange } from './core';
 import { compiledCore } from './download';
 import { errorText } from './error-text';
 import type {
@@ -19,6 +19,7 @@ import type {
   Result,
   RunControl,
   RunSource,
+  ScenarioFile,
   SteppedArgs,
   SteppedMethod,
   Update,
@@ -76,6 +77,8 @@ export class Engine {
   #running = false;
   /** Whether the worker waits for the page to draw. */
   #drawing = false;
+  /** The actions of the last scenario that the worker has sent. */
+  #actions: readonly ActionView[] = [];
 
   /** `onStopped` is called once, before pending requests fail. */
   constructor(onStopped: (reason: CoreStopped) => void) {
@@ -140,7 +143,7 @@ export class Engine {
     this.#running = true;
     const onProgress = (update: RawUpdate): void => {
       this.#drawing = true;
-      onUpdate(parse(update));
+      onUpdate(this.#parse(update));
       requestAnimationFrame(() => {
         this.#drawing = false;
         if (this.#running) this.#control({ do: 'continue', options: nextOptions() });
@@ -149,7 +152,7 @@ export class Engine {
     try {
       const request: CoreRequest = { do: 'run', method, args, options, firstUpdateAfter };
       const update = await this.#send<RawUpdate | undefined>(request, onProgress);
-      return update && parse(update);
+      return update && this.#parse(update);
     } finally {
       this.#running = false;
     }
@@ -170,7 +173,25 @@ export class Engine {
   }
 
   async #sendForUpdate<T>(request: CoreRequest): Promise<Update<T>> {
-    return parse(await this.#send<RawUpdate<T>>(request));
+    return this.#parse(await this.#send<RawUpdate<T>>(request));
+  }
+
+  #parse<T>({ update, logs, connections, scenarioFile, ...rest }: RawUpdate<T>): Update<T> {
+    return {
+      ...rest,
+      ...(JSON.parse(update) as PageUpdate),
+      logs: logs === undefined ? undefined : (JSON.parse(logs) as LogsView),
+      connections:
+        connections === undefined ? undefined : (JSON.parse(connections) as ConnectionsView),
+      scenarioFile: scenarioFile && this.#withAllActions(scenarioFile),
+    };
+  }
+
+  #withAllActions({ keptBefore, keptAfter, ...file }: ScenarioFile & ScenarioChange): ScenarioFile {
+    const removed = this.#actions.length - keptBefore - keptAfter;
+    const actions = this.#actions.toSpliced(keptBefore, removed, ...file.scenario.actions);
+    this.#actions = actions;
+    return { ...file, scenario: { ...file.scenario, actions } };
   }
 
   #send<T>(request: CoreRequest, onProgress?: (update: RawUpdate) => void): Promise<T> {
@@ -223,14 +244,4 @@ export class Engine {
     for (const pending of this.#pending.values()) pending.reject(reason);
     this.#pending.clear();
   }
-}
-
-function parse<T>({ update, logs, connections, ...rest }: RawUpdate<T>): Update<T> {
-  return {
-    ...rest,
-    ...(JSON.parse(update) as PageUpdate),
-    logs: logs === undefined ? undefined : (JSON.parse(logs) as LogsView),
-    connections:
-      connections === undefined ? undefined : (JSON.parse(connections) as ConnectionsView),
-  };
 }

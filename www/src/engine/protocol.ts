@@ -4,7 +4,6 @@
  * nothing here.
  */
 import type {
-  ActionFacts,
   ConnectionsView,
   ExerciseView,
   Library,
@@ -12,6 +11,7 @@ import type {
   PageUpdate,
   Playground,
   RecordingView,
+  ScenarioChange,
   ScenarioView,
   SettingsTable,
   TracePlayground,
@@ -103,6 +103,17 @@ export type RunControl =
   /** The page has drawn the last update, and wants the next one with these options. */
   { do: 'continue'; options: UpdateOptions } | { do: 'halt' };
 
+/** The scenario and its settings. */
+export interface ScenarioFile {
+  toml: string;
+  scenario: ScenarioView;
+  hasStory: boolean;
+  settings: SettingsTable[];
+  recording?: RecordingView | undefined;
+  exercise?: ExerciseView | undefined;
+  trace?: TraceView;
+}
+
 /** An update as the worker sends it. */
 export interface RawUpdate<T = unknown> {
   /** What the method returned. */
@@ -115,22 +126,16 @@ export interface RawUpdate<T = unknown> {
   logs?: string;
   /** `ConnectionsView` as JSON. Absent if it is the same as in the last update. */
   connections?: string;
-  /** The scenario and its settings. Absent if it is the same as in the last update. */
-  scenarioFile?: {
-    toml: string;
-    scenario: ScenarioView;
-    hasStory: boolean;
-    actionFacts: ActionFacts[];
-    settings: SettingsTable[];
-    recording?: RecordingView | undefined;
-    exercise?: ExerciseView | undefined;
-    trace?: TraceView;
-  };
+  /** Absent if it is the same as in the last update. Its scenario has only the new actions. */
+  scenarioFile?: ScenarioFile & ScenarioChange;
 }
 
 /** What the page shows after a method was called. */
-export type Update<T = unknown> = Omit<RawUpdate<T>, 'update' | 'logs' | 'connections'> &
-  PageUpdate & { logs: LogsView | undefined; connections: ConnectionsView | undefined };
+export interface Update<T = unknown> extends Pick<RawUpdate<T>, 'result' | 'stage'>, PageUpdate {
+  logs: LogsView | undefined;
+  connections: ConnectionsView | undefined;
+  scenarioFile: ScenarioFile | undefined;
+}
 
 export type CoreAnswer =
   /** The core is loaded. */

@@ -162,25 +162,24 @@ function updateWithFile(target: OpenRun, result: unknown, options: UpdateOptions
   sentChanges = changes;
 
   if (target instanceof TracePlayground) {
-    const scenario = target.scenario();
+    const change = { scenario: target.scenario(), keptBefore: 0, keptAfter: 0 };
     const trace = target.trace();
     const hasStory = trace.failure != null;
     return {
       ...next,
-      scenarioFile: { toml: '', scenario, actionFacts: [], settings: [], trace, hasStory },
+      scenarioFile: { ...change, toml: '', settings: [], trace, hasStory },
     };
   }
 
+  const change = target.scenarioChange();
   const toml = target.toml();
   const recording = target.recording() ?? undefined;
-  const scenario = target.scenario();
   const settings = target.settings();
   const exercise = target.exercise() ?? undefined;
-  const actionFacts = target.actionFacts();
   const hasStory = target.hasStory();
   return {
     ...next,
-    scenarioFile: { toml, scenario, actionFacts, settings, exercise, recording, hasStory },
+    scenarioFile: { ...change, toml, settings, exercise, recording, hasStory },
   };
 }
 

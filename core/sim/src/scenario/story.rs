@@ -10,7 +10,7 @@ use super::schema::{FieldError, Row, Written, described, shorten};
 use super::syntax::SyntaxError;
 use super::validate::{check_text, check_totals};
 use super::value::{self, Table, Value};
-use super::write::{action_row, add_table};
+use super::write::add_table;
 use flotilla_types::{ConfigError, Duration, Mutants, SmallMap, check_range};
 
 /// The tables of a file that belong to its story.
@@ -348,7 +348,7 @@ impl WhatIf {
         }
         if let Some(rows) = rest.remove("actions") {
             let added = read_actions(&rows, told)?;
-            let written = Vec::from_iter(added.iter().map(action_row));
+            let written = Vec::from_iter(added.iter().map(crate::TimedAction::to_toml));
             changes.push(format!("actions = [{}]", written.join(", ")));
             scenario.actions.extend(added);
             check_totals(&scenario.actions).map_err(at_field)?;

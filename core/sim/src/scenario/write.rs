@@ -6,22 +6,55 @@ use super::model::Scenario;
 use super::schema::table;
 use super::value::Value;
 use core::fmt::Write;
+use core::ops::Range;
 use flotilla_types::{Duration, Setting};
+
+/// A scenario as TOML.
+#[derive(Debug)]
+pub struct WrittenScenario {
+    /// Further tables may be appended to it.
+    pub text: String,
+    /// The span of each action in `text`. A comma follows each one.
+    pub(super) rows: Vec<Range<usize>>,
+}
 
 impl Scenario {
     /// Writes the scenario as TOML. Reading it back gives the same scenario.
     #[must_use]
     pub fn to_toml(&self) -> String {
+        self.write(self.actions.iter().map(TimedAction::to_toml))
+            .text
+    }
+
+    /// Like [`Scenario::to_toml`], for a caller that already has [`TimedAction::to_toml`] of each
+    /// action.
+    #[must_use]
+    pub fn write(&self, actions: impl Iterator<Item = impl AsRef<str>>) -> WrittenScenario {
         let mut text = String::new();
         self.write_top_level(&mut text);
+
+        let mut rows = Vec::new();
+        if !self.actions.is_empty() {
+            text.push_str("actions = [\n");
+            rows.extend(actions.map(|action| {
+                text.push_str("  ");
+                let start = text.len();
+                text.push_str(action.as_ref());
+                let row = start..text.len();
+                text.push_str(",\n");
+                row
+            }));
+            text.push_str("]\n");
+        }
+
         self.write_settings(&mut text);
         add_table(&mut text, "sites", self.written_sites());
         add_table(&mut text, "rules", self.written_rules());
         self.write_expect(&mut text);
-        text
+        WrittenScenario { text, rows }
     }
 
-    /// Writes all that precedes the first table, including the actions.
+    /// Writes all that precedes the actions.
     fn write_top_level(&self, text: &mut String) {
         let end = Duration::micros(self.end.0);
         let name = quoted(&self.name);
@@ -56,14 +89,6 @@ impl Scenario {
         }
         if let Some(name) = &self.slow_check {
             let _ = writeln!(text, "slow_check = {}", quoted(name));
-        }
-
-        if !self.actions.is_empty() {
-            text.push_str("actions = [\n");
-            for timed in &self.actions {
-                let _ = writeln!(text, "  {},", action_row(timed));
-            }
-            text.push_str("]\n");
         }
     }
 
@@ -116,14 +141,18 @@ fn quoted(text: &str) -> String {
     Value::from(text).to_string()
 }
 
-pub(super) fn action_row(timed: &TimedAction) -> String {
-    let at = Duration::micros(timed.at.0);
-    let mut row = format!("{{ at = \"{at}\", do = \"{}\"", timed.action.verb());
-    for (name, value) in timed.action.written() {
-        if name != "do" {
-            let _ = write!(row, ", {name} = {value}");
+impl TimedAction {
+    /// Writes the action as an inline table.
+    #[must_use]
+    pub fn to_toml(&self) -> String {
+        let at = Duration::micros(self.at.0);
+        let mut row = format!("{{ at = \"{at}\", do = \"{}\"", self.action.verb());
+        for (name, value) in self.action.written() {
+            if name != "do" {
+                let _ = write!(row, ", {name} = {value}");
+            }
         }
+        row.push_str(" }");
+        row
     }
-    row.push_str(" }");
-    row
 }

@@ -23,8 +23,25 @@ impl Branch {
 
     /// Returns the actions in the order of time, with their ids. An action that is moved keeps its
     /// id, and no other action gets it.
-    pub fn actions(&self) -> impl Iterator<Item = (u32, &TimedAction)> {
+    #[must_use]
+    pub fn actions(
+        &self,
+    ) -> impl DoubleEndedIterator<Item = (u32, &TimedAction)> + ExactSizeIterator {
         self.ids.iter().copied().zip(&self.scenario.actions)
+    }
+
+    /// Counts the actions at the start, and then those at the end, that both branches have with the
+    /// same id and origin.
+    #[must_use]
+    pub fn common_ends(&self, other: &Branch) -> (usize, usize) {
+        if self.last_opened != other.last_opened {
+            return (0, 0);
+        }
+        let is_same = |(own, theirs): &(_, _)| own == theirs;
+        let pairs = self.actions().zip(other.actions());
+        let at_start = pairs.take_while(is_same).count();
+        let [own, theirs] = [self, other].map(|branch| branch.actions().skip(at_start).rev());
+        (at_start, own.zip(theirs).take_while(is_same).count())
     }
 
     /// Removes an action and returns it. All others stay, also those that it made possible: they

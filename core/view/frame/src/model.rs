@@ -92,8 +92,8 @@ pub use network::{
 pub use prompt::{ExchangeView, PromptView, RedisCommandInfo};
 pub use recovery::{ComparedView, RecoveryPhase, RecoveryStepView, RecoveryView, StartView};
 pub use scenario::{
-    ActionFacts, ActionView, RecordingView, SavedTest, ScenarioInfo, ScenarioView, SettingChange,
-    SettingRefusal, SettingView, SettingsTable,
+    ActionView, RecordingView, SavedTest, ScenarioChange, ScenarioInfo, ScenarioView,
+    SettingChange, SettingRefusal, SettingView, SettingsTable,
 };
 pub use series::{CellView, ChartSubject, ChartView, ComparisonRow, ComparisonView, SeriesView};
 pub use server::{

@@ -4,10 +4,11 @@ use super::Session;
 use bytes::Bytes;
 use flotilla_frame::explain::actions;
 use flotilla_frame::explain::user_text::unmark;
-use flotilla_frame::model::{ActionFacts, ActionView};
+use flotilla_frame::model::ActionView;
 use flotilla_redis::{Run, ServerCommand, find, split_line};
 use flotilla_sim::{Action, Branch, Operation, TimedAction};
 use flotilla_types::{ConfigError, Instant};
+use std::ops::Range;
 
 impl Session {
     /// Marks actions of a run that was just opened as the visitor's, so that they can be taken
@@ -22,16 +23,19 @@ impl Session {
         Ok(())
     }
 
-    pub(super) fn actions(&self) -> Vec<ActionView> {
+    /// Describes the actions at these positions of the current branch.
+    pub(super) fn actions(&self, positions: Range<usize>) -> Vec<ActionView> {
         let branch = self.timeline.branch();
-        let views = branch.actions().zip(1..).map(|((id, timed), number)| {
-            let by_hand = self.timeline.is_by_hand(number);
+        let listed = branch.actions().skip(positions.start).zip(positions);
+        let views = listed.map(|((id, timed), position)| {
+            let by_hand = self.timeline.is_by_hand(position + 1);
             let words = if by_hand {
                 words_of(&timed.action)
             } else {
                 Vec::new()
             };
             let mut sentence = actions::marked_sentence(&timed.action);
+            let (place, marker) = actions::place_and_marker(&timed.action);
             ActionView {
                 id,
                 time: timed.at.0,
@@ -45,24 +49,11 @@ impl Session {
                     .iter()
                     .map(|word| String::from_utf8_lossy(word).into())
                     .collect(),
-            }
-        });
-        views.collect()
-    }
-
-    /// Returns the place and the timeline mark for each action of [`Session::scenario`].
-    #[must_use]
-    pub fn action_facts(&self) -> Vec<ActionFacts> {
-        let branch = self.timeline.branch();
-        let facts = branch.actions().map(|(id, timed)| {
-            let (place, marker) = actions::place_and_marker(&timed.action);
-            ActionFacts {
-                id,
                 place: place.to_string(),
                 marker,
             }
         });
-        facts.collect()
+        views.collect()
     }
 
     /// Removes an action, whether it was done by hand or by the scenario. The former history is

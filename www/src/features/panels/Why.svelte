@@ -59,7 +59,7 @@ const action = $derived.by(() => {
   if (time === undefined || (weight !== 'story' && kind !== 'asks')) return undefined;
   return shown.scenario?.actions.findLast((action) => {
     const isNow = action.time <= time && action.time + ACTION_WAITS >= time;
-    return isNow && (place === 'world' || shown.actionFacts.get(action.id)?.place === place);
+    return isNow && (place === 'world' || action.place === place);
   });
 });
 const question = $derived(answer ? (focus.question ?? answer.event.caption) : 'Why?');

@@ -1,4 +1,5 @@
 /** Converts the run that is shown into what a lesson sees of it. */
+import type { ActionView } from '../../engine/core';
 import type { ShownRun } from '../session/shown-run.svelte';
 import type { RunState } from './lesson';
 
@@ -21,13 +22,17 @@ export function distinctKeys(keys: readonly string[]): string[] {
   });
 }
 
+function withKeys(actions: readonly ActionView[]): RunState['actions'] {
+  const keys = distinctKeys(actions.map(({ time, label }) => `${time} ${label}`));
+  return actions.map((action, at) => ({ ...action, key: keys[at] ?? '' }));
+}
+
 /** Returns the state of the run. An effect that calls this runs for each moment shown. */
 export function runStateOf(shown: Shown, playing: boolean): RunState {
   const { time, step, nodes, clients, messages, cuts, violations } = shown;
   const { service, details, history, selected, stage, scenario } = shown;
   const views = scenario?.actions ?? [];
-  const keys = distinctKeys(views.map(({ time, label }) => `${time} ${label}`));
-  const actions = views.map((action, at) => ({ ...action, key: keys[at] ?? '' }));
+  let actions: RunState['actions'] | undefined;
   const values = shown.settings.flatMap(({ settings }) => settings.map(({ given }) => given));
 
   return {
@@ -42,7 +47,11 @@ export function runStateOf(shown: Shown, playing: boolean): RunState {
     details,
     past: history.past,
     stage,
-    actions,
+    // Outside a lesson, nothing reads them, and a run may have thousands.
+    get actions() {
+      actions ??= withKeys(views);
+      return actions;
+    },
     setup: `${scenario?.seed} ${scenario?.mutants} ${values}`,
     selected,
     playing,

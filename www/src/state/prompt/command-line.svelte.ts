@@ -37,13 +37,10 @@ export class CommandLine {
   });
   /** The client at which the visitor has typed last. Unlike `openedFor`, it outlasts a reload. */
   readonly #lastTypedAt: ClientView | undefined = $derived.by(() => {
-    const { clients, connections, scenario, actionFacts } = this.session.shown;
+    const { clients, connections, actionsByHand } = this.session.shown;
     const typedAt = (connections?.prompts ?? []).map(({ client }) => `c${client}`);
-    const places = (scenario?.actions ?? []).flatMap(({ id, byHand }) =>
-      byHand ? (actionFacts.get(id)?.place ?? []) : [],
-    );
-    const place = places.findLast((name) => typedAt.includes(name));
-    return clients.find(({ id }) => `c${id}` === place);
+    const last = actionsByHand.findLast(({ place }) => typedAt.includes(place));
+    return clients.find(({ id }) => `c${id}` === last?.place);
   });
 
   /**

@@ -198,7 +198,7 @@ export class Actions {
 
   /** Removes one action. The run continues without it, and the old run stays as a branch. */
   async removeAction(id: number): Promise<void> {
-    const removed = this.shown.scenario?.actions.find((action) => action.id === id);
+    const removed = this.shown.action(id);
     await this.edits.record(`removing "${removed?.label}"`, async () => {
       const moment = removed && this.listener?.momentWithout(removed);
       const notice = `Removed: "${removed?.label}".`;
@@ -218,24 +218,22 @@ export class Actions {
   }
 
   async moveAction(id: number, time: number): Promise<void> {
-    const moved = this.shown.scenario?.actions.find((action) => action.id === id);
+    const moved = this.shown.action(id);
     await this.edits.record(`moving "${moved?.label}"`, () =>
       this.#rearrange('', undefined, 'moveAction', id, time),
     );
   }
 
-  readonly #byHand = $derived.by(
-    () => this.shown.scenario?.actions.filter((action) => action.byHand) ?? [],
-  );
   /** The action that the visitor added last. */
-  readonly lastByHand = $derived(this.#byHand.toSorted((a, b) => a.id - b.id).at(-1));
+  readonly lastByHand = $derived.by(() => this.shown.action(this.shown.idsByHand.at(-1)));
   /**
    * The visitor's next action after the moment shown. It happens again on Play, unless the run is
    * changed.
    */
-  readonly comesAgain = $derived.by(() =>
-    this.#byHand.find(({ time }) => time > this.shown.time && time <= this.shown.headTime),
-  );
+  readonly comesAgain = $derived.by(() => {
+    const { actionsByHand, time: now, headTime } = this.shown;
+    return actionsByHand.find(({ time }) => time > now && time <= headTime);
+  });
 
   /**
    * Moves or removes an action. Then it shows `moment`, or else the current step or the present

@@ -4,12 +4,10 @@
  * version with the present one. Saved runs keep this history. Scenarios and links don't.
  */
 import type { TourSubject } from '../../engine/core';
-import { parseList, parseNumber, parseObject, parseOptional, parseString } from '../parse';
+import { parseList, parseNumber, parseObject, parseOptional } from '../parse';
 
 /** How many edits can be undone. */
 export const MAX_EDITS = 50;
-/** How much of the history is saved with a run, in bytes of JSON. */
-export const MAX_SAVED_BYTES = 1 << 20;
 
 /** A completed subject of the tour. */
 export interface TourProgress {
@@ -100,53 +98,6 @@ export function afterTravel(history: EditHistory, to: Direction, left: Version):
 /** Returns the ids of the versions that the core must keep. */
 export const versionIds = ({ undo, redo }: EditHistory): Uint32Array =>
   Uint32Array.from([...undo, ...redo].flatMap(({ version }) => version.id ?? []));
-
-/** Returns the latest edits that fit in `MAX_SAVED_BYTES`, in the form that outlasts the core. */
-export function toSaved(history: EditHistory): EditHistory {
-  const encoder = new TextEncoder();
-  let room = MAX_SAVED_BYTES;
-  function fitting(edits: readonly Edit[]): Edit[] {
-    const kept: Edit[] = [];
-    for (const edit of edits.toReversed()) {
-      const saved = { ...edit, version: { ...edit.version, id: undefined } };
-      const bytes = encoder.encode(JSON.stringify(saved)).length;
-      if (bytes > room) break;
-      room -= bytes;
-      kept.unshift(saved);
-    }
-    return kept;
-  }
-
-  const redo = fitting(history.redo);
-  return { undo: fitting(history.undo), redo };
-}
-
-/** Parses a history from the browser's storage, and throws if it is damaged. */
-export function parseEditHistory(value: unknown): EditHistory {
-  const { undo, redo } = parseObject(value);
-  return { undo: parseList(undo, parseEdit), redo: parseList(redo, parseEdit) };
-}
-
-function parseEdit(value: unknown): Edit {
-  const { name, added, version } = parseObject(value);
-  const { toml, byHand, time, step, tour } = parseObject(version);
-  return {
-    name: parseString(name),
-    added: parseNumber(added),
-    version: {
-      toml: parseString(toml),
-      byHand: parseList(byHand, parseNumber),
-      time: parseNumber(time),
-      step: parseOptional(step, parseStep),
-      tour: parseOptional(tour, (list) => parseList(list, parseProgress)),
-    },
-  };
-}
-
-function parseProgress(value: unknown): TourProgress {
-  const { subject, time, ...optional } = parseObject(value);
-  return { ...optional, subject: parseString(subject), time: parseNumber(time) };
-}
 
 export function parseStep(value: unknown): StepBookmark {
   const { time, position, followed, ...optional } = parseObject(value);

@@ -13,7 +13,6 @@ import {
   renumbered,
   type StepBookmark,
   type TourProgress,
-  toSaved,
   type Version,
   versionIds,
   withEdit,
@@ -21,6 +20,7 @@ import {
 import type { Feedback } from './feedback.svelte';
 import type { Playback } from './playback.svelte';
 import { REPLACED } from './replaced';
+import { type SavedHistory, toSaved } from './saved-history';
 import type { ShownRun } from './shown-run.svelte';
 
 /** The owner of the open walkthrough, whose step is part of each version. */
@@ -59,7 +59,7 @@ export class Edits {
   readonly toUndo: Edit | undefined = $derived(this.#history.undo.at(-1));
   readonly toRedo: Edit | undefined = $derived(this.#history.redo.at(-1));
   /** The history that is saved with the run. It includes a gesture from its first change on. */
-  readonly saved: EditHistory = $derived.by(() => {
+  readonly saved: SavedHistory = $derived.by(() => {
     void this.shown.scenario;
     return toSaved(this.#withGesture());
   });
@@ -145,7 +145,7 @@ export class Edits {
     return {
       id,
       toml: shown.toml,
-      byHand: shown.actionNumbers(shown.idsByHand),
+      byHand: shown.numbersByHand,
       time: this.playback.target ?? shown.time,
       step: renumbered(this.stepKeeper?.bookmark, (ids) => shown.actionNumbers(ids)),
       tour: this.progress.tour,

@@ -18,7 +18,6 @@ import {
   type Edit,
   type EditHistory,
   MAX_EDITS,
-  parseEditHistory,
   parseStep,
   renumbered,
   type StepBookmark,
@@ -26,6 +25,7 @@ import {
   type TourProgress,
 } from './edit-history';
 import type { SavedProvenance } from './provenance.svelte';
+import { parseEditHistory, type SavedHistory } from './saved-history';
 
 /** The changes of one gesture. It names actions by their numbers in the saved file. */
 export interface UndoGroup {
@@ -71,8 +71,9 @@ export async function editsOfGroups(run: GroupedRun, queue: CommandQueue): Promi
     const toml = files[index];
     if (toml === undefined) break;
     remaining = remaining.filter((number) => !ids.includes(number));
+    const newNumbers = new Map(remaining.map((number, position) => [number, position + 1]));
     const renumber = (numbers: readonly number[]): number[] =>
-      numbers.flatMap((number) => remaining.indexOf(number) + 1 || []);
+      numbers.flatMap((number) => newNumbers.get(number) ?? []);
     const times = new Set(remaining.map((number) => run.actions[number - 1]?.time));
 
     undo.unshift({
@@ -92,7 +93,7 @@ export async function editsOfGroups(run: GroupedRun, queue: CommandQueue): Promi
 
 interface SavedFile extends SavedProvenance {
   toml: string;
-  edits?: EditHistory | undefined;
+  edits?: SavedHistory | undefined;
 }
 
 function withoutExpect(toml: string): string {

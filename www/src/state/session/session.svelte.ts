@@ -20,7 +20,6 @@ import {
   EDITING_TEXT,
   type EditHistory,
   NO_EDITS,
-  parseEditHistory,
   SWITCHING_BUG,
   type TourProgress,
 } from './edit-history';
@@ -30,6 +29,7 @@ import { editsOfGroups, parseGroup, type UndoGroup, withoutOutdatedExpect } from
 import { Playback, STARTED_AT } from './playback.svelte';
 import { Provenance, type SavedProvenance } from './provenance.svelte';
 import { type OrReplaced, REPLACED } from './replaced';
+import { parseEditHistory, type SavedHistory } from './saved-history';
 import { ALL_SERVERS, type Selected, ShownRun } from './shown-run.svelte';
 import { publish } from './test-access';
 
@@ -42,7 +42,7 @@ interface Opening extends Omit<SavedProvenance, 'origin'> {
    * scripted.
    */
   byHand?: readonly number[] | undefined;
-  edits?: EditHistory | undefined;
+  edits?: SavedHistory | undefined;
   /** What releases up to 0.10.0 have saved in place of `edits`. */
   groups?: readonly UndoGroup[] | undefined;
   tour?: readonly TourProgress[] | undefined;
@@ -203,7 +203,7 @@ export class Session {
       ...this.provenance.saved,
       tour: this.tour,
       // A simulation after a recording opens as that recording, without its actions.
-      byHand: this.recordingOrTrace ? [] : this.shown.actionNumbers(this.shown.idsByHand),
+      byHand: this.recordingOrTrace ? [] : this.shown.numbersByHand,
       edits: this.recordingOrTrace ? NO_EDITS : this.edits.saved,
       hasBranches: this.branches.list.length > 1,
     };

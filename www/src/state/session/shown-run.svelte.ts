@@ -5,7 +5,7 @@
 
 import { setCalendar } from '../../drawing/time-of-day';
 import type {
-  ActionFacts,
+  ActionView,
   CheckState,
   ClientView,
   ConnectionsView,
@@ -56,18 +56,27 @@ export class ShownRun {
   run = $state(0);
   /** The scenario file of the moment shown. */
   toml = '';
-  /** Whether the scenario has a story, or the trace a failure to explain. */
   /** The settings with which the run was opened, before any change by the visitor. */
   openedSettings: readonly SettingsTable[] | undefined = $state.raw();
+  /** Whether the scenario has a story, or the trace a failure to explain. */
   hasStory = $state(false);
   scenario: ScenarioView | undefined = $state.raw();
-  /** The ids of the visitor's actions on this branch, in the order in which they were done. */
-  readonly idsByHand: readonly number[] = $derived.by(() => {
-    const actions = this.scenario?.actions ?? [];
-    return actions.flatMap(({ id, byHand }) => (byHand ? id : [])).sort((a, b) => a - b);
+  /** The visitor's actions on this branch, in the order of time. */
+  readonly actionsByHand: readonly ActionView[] = $derived.by(
+    () => this.scenario?.actions.filter(({ byHand }) => byHand) ?? [],
+  );
+  /** Their ids, in the order in which they were done. */
+  readonly idsByHand: readonly number[] = $derived(
+    this.actionsByHand.map(({ id }) => id).sort((a, b) => a - b),
+  );
+  /** Their numbers in the scenario file, in the same order. */
+  readonly numbersByHand: readonly number[] = $derived.by(() => this.actionNumbers(this.idsByHand));
+  /** The number of each action, by its id. Ids are small, so an array is the fastest map. */
+  readonly #numbers: readonly number[] = $derived.by(() => {
+    const numbers: number[] = [];
+    for (const [index, { id }] of this.scenario?.actions.entries() ?? []) numbers[id] = index + 1;
+    return numbers;
   });
-  /** Facts about each of the scenario's actions, by its id. */
-  actionFacts: ReadonlyMap<number, ActionFacts> = $state.raw(new Map());
   settings: readonly SettingsTable[] = $state.raw([]);
   /** The recording of a real cluster that the run began as, if any. */
   recording: RecordingView | undefined = $state.raw();
@@ -152,8 +161,13 @@ export class ShownRun {
    * `ids`. Unlike an id, a number still names its action after the file is opened again.
    */
   actionNumbers(ids: readonly number[]): number[] {
-    const numbers = new Map(this.scenario?.actions.map(({ id }, index) => [id, index + 1]));
-    return ids.flatMap((id) => numbers.get(id) ?? []);
+    const numbers = this.#numbers;
+    return ids.map((id) => numbers[id]).filter((number) => number !== undefined);
+  }
+
+  /** Finds an action of this branch by its id. */
+  action(id: number | undefined): ActionView | undefined {
+    return this.scenario?.actions.findLast((action) => action.id === id);
   }
 
   /** Returns the ids of the actions with these numbers. It is the inverse of `actionNumbers`. */
@@ -204,7 +218,6 @@ export class ShownRun {
       this.trace = scenarioFile.trace;
       this.toml = scenarioFile.toml;
       this.scenario = scenarioFile.scenario;
-      this.actionFacts = new Map(scenarioFile.actionFacts.map((facts) => [facts.id, facts]));
       this.settings = scenarioFile.settings;
       this.openedSettings ??= scenarioFile.settings;
       this.exercise = scenarioFile.exercise;

@@ -8,11 +8,25 @@ import { EXAMPLE } from './recordings';
 import { RunDatabase, readRunOfTab, type SavedRun, workOn, writeRunOfTab } from './saved-run';
 import { tooLargeToSave } from './size-limits';
 
-/** How often the moment shown is saved, in milliseconds. A change is saved at once. */
+/**
+ * How often the moment shown is saved, in milliseconds. A change is saved in the database at once.
+ */
 const SAVE_EVERY = 400;
 
 /** `Address` gives a state to each entry of the history that the playground has shown. */
 export const isReloaded = (): boolean => history.state !== null;
+
+/** Compares two runs. Their large fields are mostly the same objects, which need no JSON. */
+function isSameRun(one: SavedRun, other: SavedRun): boolean {
+  const names = Object.keys({ ...one, ...other }) as (keyof SavedRun)[];
+  return (
+    one.toml === other.toml &&
+    names.every(
+      (name) =>
+        one[name] === other[name] || JSON.stringify(one[name]) === JSON.stringify(other[name]),
+    )
+  );
+}
 
 export class Autosave {
   /**
@@ -35,8 +49,10 @@ export class Autosave {
   readonly #changedAt = new Map<string, number>();
   /** The run as it was seen last, with its serial number. */
   #last: { run: SavedRun; opened: number } | undefined;
-  /** The run that was written last, as JSON. */
-  #written = '';
+  /** The run that was saved last. */
+  #written: SavedRun | undefined;
+  /** The run that the tab's storage still lacks. That blocks the page, so no edit waits for it. */
+  #forTab: SavedRun | undefined;
   /**
    * Whether saving has begun. It stays false in an article's frame, which neither saves nor
    * continues runs.
@@ -80,7 +96,7 @@ export class Autosave {
   async begin(): Promise<SavedRun | undefined> {
     this.#isEnabled = true;
     this.#database.keepAuthor();
-    window.setInterval(() => this.#save(), SAVE_EVERY);
+    window.setInterval(() => this.#saveInBoth(), SAVE_EVERY);
     document.addEventListener('visibilitychange', () => this.#saveBeforeClosing());
     addEventListener('pagehide', () => this.#saveBeforeClosing());
 
@@ -166,10 +182,10 @@ export class Autosave {
     // While a run opens or seeks, save only edits: its passing moment would replace the one at
     // which it was left.
     const isOpeningOrSeeking = before === undefined || this.session.playback.target !== undefined;
-    const text = JSON.stringify(run);
-    if (text === this.#written || (isOpeningOrSeeking && !isEdit)) return;
-    this.#written = text;
-    writeRunOfTab(run);
+    if (isOpeningOrSeeking && !isEdit) return;
+    if (this.#written && isSameRun(run, this.#written)) return;
+    this.#written = run;
+    this.#forTab = run;
     // The next visit need not continue a run that was only opened.
     const isOnlyOpened = !run.changed && run.time <= STARTED_AT;
     const isGuided = [run, before].some((saved) => saved?.lessonId ?? saved?.storyStep);
@@ -185,15 +201,21 @@ export class Autosave {
       });
   }
 
+  #saveInBoth(): void {
+    this.#save();
+    if (this.#forTab) writeRunOfTab(this.#forTab);
+    this.#forTab = undefined;
+  }
+
   /** Also saves the actions that the core has not answered yet. */
   #saveBeforeClosing(): void {
-    this.#save();
+    this.#saveInBoth();
     const { pending } = this.session.actions;
     const run = pending.length > 0 && this.#current() && this.#last?.run;
     // The actions join the file when the run is opened again, where they take about as much room as
     // in JSON.
     if (!run || tooLargeToSave(run.toml + JSON.stringify(pending))) return;
     writeRunOfTab({ ...run, pending });
-    this.#written = '';
+    this.#written = undefined;
   }
 }

@@ -64,9 +64,7 @@ function runLines(page: Page): Text[] {
 /** Lists the reader's own actions and the faults. The scenario's requests are only counted. */
 function actionItems({ session: { shown } }: Page): Item[] {
   const actions = shown.scenario?.actions ?? [];
-  const notable = actions.filter(
-    ({ id, byHand }) => byHand || !shown.actionFacts.get(id)?.place.startsWith('c'),
-  );
+  const notable = actions.filter(({ byHand, place }) => byHand || !place.startsWith('c'));
   const listed = notable
     .toSorted((a, b) => Number(b.byHand) - Number(a.byHand))
     .slice(0, MAX_ACTIONS)

@@ -2,11 +2,12 @@
  * The runs that the browser stores. The session storage has the run of this tab, for a reload. A
  * database, which all tabs share, has the changed runs and the last untouched one.
  *
- * The key of a changed run is its content. So no run can overwrite another, and two tabs that
- * change the same run leave two runs. A change deletes the run's earlier form only in the tab that
- * has made that form.
+ * The key of a changed run is a hash of its content. So no run overwrites another, and two tabs
+ * that change the same run leave two runs. A change deletes the run's earlier form only in the tab
+ * that has made that form.
  */
 import { createStore, delMany, entries, promisifyRequest, type UseStore } from 'idb-keyval';
+import { xxHash32 } from 'js-xxhash';
 import type { Action } from '../../engine/core';
 import type { Location } from './location';
 
@@ -58,8 +59,11 @@ export const workOn = (
 ): SavedRun | undefined =>
   runs.find((run) => run.changed && run.origin === origin && hasTable(run.toml, 'exercise'));
 
+const hashOf = (text: string): string => `${text.length}:${xxHash32(text)}`;
+
+/** The content itself would do as a key, but the database takes milliseconds for a long one. */
 const keyOf = ({ changed, origin, toml }: SavedRun): string =>
-  changed ? `${origin}\n${toml}` : 'untouched';
+  changed ? `${hashOf(origin ?? '')} ${hashOf(toml)}` : 'untouched';
 
 function upgrade(run: StoredRun): SavedRun {
   if (run.name !== undefined) return { ...run, name: run.name };
@@ -105,12 +109,13 @@ export class RunDatabase {
       const dropped: string[] = [];
       for (const [key, found] of stored) {
         const run = upgrade(found);
+        const ownKey = keyOf(run);
         const isWanted =
           kept.size < MAX_RUNS || workOn(run.origin, [...kept.values(), run]) === run;
-        if (isWanted && !kept.has(keyOf(run))) {
-          kept.set(keyOf(run), run);
-          if (key !== keyOf(run)) void this.#move(run, key);
-        } else if (!isWanted || key !== keyOf(run)) dropped.push(key);
+        if (isWanted && !kept.has(ownKey)) {
+          kept.set(ownKey, run);
+          if (key !== ownKey) void this.#move(run, key);
+        } else if (!isWanted || key !== ownKey) dropped.push(key);
       }
       delMany(dropped, this.#store).catch(() => undefined);
       return [...kept.values()];
@@ -128,7 +133,7 @@ export class RunDatabase {
     { earlier, isEdit }: { earlier: SavedRun | undefined; isEdit: boolean },
   ): Promise<boolean> {
     const key = keyOf(run);
-    const formerKey = keyOf(earlier ?? run);
+    const formerKey = earlier ? keyOf(earlier) : key;
     return this.#change((store) => {
       const existing: IDBRequest<StoredRun | undefined> = store.get(key);
       const former: IDBRequest<StoredRun | undefined> = store.get(formerKey);

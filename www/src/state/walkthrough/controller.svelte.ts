@@ -208,8 +208,8 @@ export class WalkthroughController implements ActionListener, StepKeeper {
     if (actionWalkthrough) {
       // Close the card, or the next fault would hit its server while the steps hide it. Only the
       // sender's card stays, for its next command.
-      const { selected, actionFacts } = this.session.shown;
-      const actor = actionFacts.get(actionWalkthrough.ids.at(-1) ?? 0)?.place;
+      const { selected } = this.session.shown;
+      const actor = this.session.shown.action(actionWalkthrough.ids.at(-1))?.place;
       const isSender = selected && 'client' in selected && actor === `c${selected.client}`;
       if (!isSender || phone.current) panel.drop('card');
       panel.drop('about');

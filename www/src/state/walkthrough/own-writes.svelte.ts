@@ -21,12 +21,10 @@ export class OwnWrites {
   readonly client: number = $derived.by(() => this.session.shown.clients.at(-1)?.id ?? 1);
   /** The next write. Each has another value, so that the caches show it. */
   readonly next: Action = $derived.by(() => {
-    const { scenario, time, actionFacts } = this.session.shown;
+    const { actionsByHand, time: now } = this.session.shown;
     const { client } = this;
-    const done = scenario?.actions.filter((action) => action.time <= time) ?? [];
-    const sent = done.filter(
-      ({ id, byHand }) => byHand && actionFacts.get(id)?.place === `c${client}`,
-    );
+    const sender = `c${client}`;
+    const sent = actionsByHand.filter(({ time, place }) => time <= now && place === sender);
     return { do: 'redis', client, command: `SET pet ${PETS[sent.length % PETS.length]}` };
   });
   /** The number of the client that rests, if any. */

@@ -9,6 +9,7 @@ import { formatTime } from '../../drawing/format';
 import type { Span } from '../../drawing/time-axis';
 import type { ActionView, Marker } from '../../engine/core';
 import { getPage } from '../../state/context';
+import { partitionPoint } from '../../state/partition-point';
 import { ACTION_WAITS } from '../../state/session/actions.svelte';
 import { pointIn } from '../../ui/scale.svelte';
 
@@ -44,7 +45,7 @@ interface Mark {
   name: string;
   failed: boolean;
   weight: number;
-  actions: readonly ActionView[];
+  actions: ActionView[];
   /** How many further marks were merged into this one. */
   more: number;
 }
@@ -66,16 +67,17 @@ const isRecovery = ({ kind, node, time }: Marker): boolean =>
   recoveries.some((recovery) => recovery.server === node && recovery.time === time);
 
 /**
- * Tells whether an action caused a marker: it has the same kind and place, and came at most a
- * moment earlier.
+ * Finds the actions that caused a marker: they have the same kind and place, and came at most a
+ * moment earlier. `actions` are in the order of time.
  */
-function leadsTo(
-  action: ActionView,
-  { kind, node, time }: Pick<Marker, 'kind' | 'node' | 'time'>,
-): boolean {
-  if (time < action.time || time > action.time + ACTION_WAITS) return false;
-  const facts = session.shown.actionFacts.get(action.id);
-  return facts?.marker === kind && facts.place === (node == null ? 'world' : `n${node}`);
+function causesOf({ kind, node, time }: Marker, actions: readonly ActionView[]): ActionView[] {
+  const timeOf = (index: number): number => actions[index]?.time ?? 0;
+  const from = partitionPoint(actions.length, (index) => timeOf(index) + ACTION_WAITS < time);
+  const to = partitionPoint(actions.length, (index) => timeOf(index) <= time);
+  const place = node == null ? 'world' : `n${node}`;
+  return actions
+    .slice(from, to)
+    .filter((action) => action.marker === kind && action.place === place);
 }
 
 function weightOf(marker: Marker, actions: readonly ActionView[]): number {
@@ -90,7 +92,7 @@ const marks = $derived.by((): Mark[] => {
   const events = session.shown.markers.flatMap((marker): Omit<Mark, 'more'>[] => {
     if (marker.kind === 'request' || (marker.kind === 'alert' && !session.shown.recording))
       return [];
-    const causes = actions.filter((action) => leadsTo(action, marker));
+    const causes = causesOf(marker, actions);
     const failed = marker.kind === 'violation';
     const name = failed ? 'check failed' : marker.label;
     return [{ time: marker.time, name, failed, weight: weightOf(marker, causes), actions: causes }];
@@ -114,20 +116,23 @@ const marks = $derived.by((): Mark[] => {
     return { time: from, name, failed: true, weight: WEIGHT.failure, actions: [] };
   });
 
+  const { from, to } = zoom.span;
+  const minGap = (MIN_DISTANCE * length) / width;
   const merged: Mark[] = [];
   for (const mark of [...events, ...others, ...failures].sort((a, b) => a.time - b.time)) {
-    if (!within(mark.time)) continue;
+    if (mark.time < from || mark.time > to) continue;
     const before = merged.at(-1);
-    if (before && (share(mark.time) - share(before.time)) * width < MIN_DISTANCE) {
+    if (before && mark.time - before.time < minGap) {
       const { name, weight, time } = mark;
       const isOwn = weight === before.weight && mark.actions.some(({ byHand }) => byHand);
       if (weight > before.weight || isOwn) Object.assign(before, { name, weight, time });
       before.failed ||= mark.failed;
-      before.actions = [...new Set([...before.actions, ...mark.actions])];
+      before.actions.push(...mark.actions);
       before.more += 1;
     } else merged.push({ ...mark, more: 0 });
   }
-  return merged;
+  // One action can cause several of the merged events.
+  return merged.map((mark) => ({ ...mark, actions: [...new Set(mark.actions)] }));
 });
 /**
  * The visitor's next action after the moment shown, unless the open steps lead to it. Its name and

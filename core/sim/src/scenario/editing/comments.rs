@@ -2,9 +2,9 @@
 
 use super::items::{Item, items, line_start, timed_actions};
 use crate::scenario::Scenario;
-use crate::scenario::write::action_row;
+use crate::scenario::write::WrittenScenario;
 use core::ops::Range;
-use flotilla_types::SmallMap;
+use std::collections::{BTreeMap, BTreeSet};
 use toml_parser::Source;
 use toml_parser::lexer::TokenKind;
 
@@ -37,15 +37,16 @@ impl Comments {
     /// followed or preceded. If that item is gone, as a setting with its default is, its whole line
     /// becomes a comment above the next item.
     #[must_use]
-    pub fn added_to(&self, written: &str) -> String {
+    pub fn added_to(&self, scenario: WrittenScenario) -> String {
         if self.spans.is_empty() {
-            return written.into();
+            return scenario.text;
         }
 
         // Find the items that both texts have.
         let source = self.source.as_str();
-        let mut lines = SmallMap::new();
-        for item in named_items(written) {
+        let written = scenario.text.as_str();
+        let mut lines = BTreeMap::new();
+        for item in items_but_actions(&scenario).chain(self.actions_in(&scenario)) {
             if let Some(indent) = indent_before(written, item.span.start) {
                 lines.insert(item.path, (indent, item.span));
             }
@@ -93,17 +94,45 @@ impl Comments {
         }
         text + &written[copied..]
     }
+
+    /// Lists the actions of `scenario` that the commented file has too.
+    fn actions_in(&self, scenario: &WrittenScenario) -> impl Iterator<Item = Item> {
+        let known = BTreeSet::from_iter(self.items.iter().map(|item| item.path.as_str()));
+        scenario.rows.iter().filter_map(move |span| {
+            let row = &scenario.text[span.clone()];
+            known.contains(row).then(|| Item {
+                path: row.into(),
+                span: span.clone(),
+            })
+        })
+    }
+}
+
+/// Lists the other items of `scenario`. It doesn't parse the actions, because the playground writes
+/// the file after each new one.
+fn items_but_actions(scenario: &WrittenScenario) -> impl Iterator<Item = Item> {
+    let WrittenScenario { text, rows } = scenario;
+    let start = rows.first().map_or(0, |row| row.start);
+    let end = rows.last().map_or(0, |row| row.end + ",".len());
+    let in_text = move |at: usize| if at < start { at } else { at + end - start };
+
+    let items = items(&[&text[..start], &text[end..]].concat());
+    items.into_iter().map(move |Item { path, span }| Item {
+        path,
+        span: in_text(span.start)..in_text(span.end),
+    })
 }
 
 /// Lists the items of a text. An action is named by what it does, because its number changes with
-/// the actions before it.
+/// the actions before it. Its fields are left out.
 fn named_items(text: &str) -> Vec<Item> {
     let mut items = items(text);
     if let Ok(scenario) = Scenario::parse(text) {
         for (index, timed) in Vec::from_iter(timed_actions(text, &items, &scenario)) {
-            items[index].path = action_row(&timed);
+            items[index].path = timed.to_toml();
         }
     }
+    items.retain(|item| !item.path.starts_with("actions."));
     items
 }
 

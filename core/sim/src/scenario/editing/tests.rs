@@ -176,12 +176,17 @@ heartbeat_interval = "60ms"
 # The end
 "#;
 
+fn with_comments(scenario: &Scenario, source: &str) -> String {
+    let actions = scenario.actions.iter().map(crate::TimedAction::to_toml);
+    Comments::of(source).added_to(scenario.write(actions))
+}
+
 #[test]
 fn comments_stay_with_what_they_are_about() {
     let scenario = Scenario::parse(COMMENTED).expect("it is right");
     let changed = scenario.with_action(Instant(500_000), Action::Pause { node: NodeId(2) });
     let changed = changed.expect("n2 exists");
-    let text = Comments::of(COMMENTED).added_to(&changed.to_toml());
+    let text = with_comments(&changed, COMMENTED);
     assert_eq!(Scenario::parse(&text), Ok(changed));
     expect![[r##"
         # For the review
@@ -236,7 +241,7 @@ proptest! {
         text.replace_range(at..COMMENTED.len().min(at + removed), &typed);
         prop_assert!(text.get(complete(&text, at + typed.len()).0).is_some());
         match Scenario::parse(&text) {
-            Ok(scenario) => prop_assert_eq!(Scenario::parse(&Comments::of(&text).added_to(&scenario.to_toml())), Ok(scenario)),
+            Ok(scenario) => prop_assert_eq!(Scenario::parse(&with_comments(&scenario, &text)), Ok(scenario)),
             Err(error) => prop_assert!(text.get(locate(&text, &error).0).is_some()),
         }
     }

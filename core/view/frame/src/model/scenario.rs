@@ -33,6 +33,15 @@ playground_types! {
         pub is_of_other_release: bool,
     }
 
+    /// The open scenario, without the actions that the last `ScenarioChange` has left in place.
+    pub struct ScenarioChange {
+        pub scenario: ScenarioView,
+        /// How many actions stay at the start of the former list. Those of `scenario` follow them.
+        pub kept_before: usize,
+        /// How many actions stay at its end.
+        pub kept_after: usize,
+    }
+
     /// The recording of a real cluster.
     pub struct RecordingView {
         /// What the calendar showed at time 0, in microseconds since 1970.
@@ -68,11 +77,6 @@ playground_types! {
         pub words: Vec<String>,
         /// Whether it was done by hand and only reads, so that every lesson allows it.
         pub is_read: bool,
-    }
-
-    /// What relates an action to its events and marks.
-    pub struct ActionFacts {
-        pub id: u32,
         /// The server or client that it is done to, as in events; else `world`.
         pub place: String,
         /// The kind of the mark that its event has on the timeline.

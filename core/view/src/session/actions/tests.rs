@@ -233,7 +233,7 @@ fn the_facts_of_an_action_name_its_mark() {
     ] {
         session.act(action).expect("possible");
 
-        let facts = session.action_facts().pop().expect("it was added");
+        let facts = session.scenario().actions.pop().expect("it was added");
         let markers = session.frame().markers;
         let now = session.timeline.cursor().0;
         let mark = markers

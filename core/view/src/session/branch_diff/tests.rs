@@ -126,7 +126,7 @@ fn before_the_branch_point_branches_are_compared_at_their_ends() {
 #[test]
 fn a_removed_action_is_compared_at_once() {
     let mut session = branched();
-    let crash = session.actions()[1].id;
+    let crash = session.scenario().actions[1].id;
     session.remove_action(crash).expect("it was done by hand");
     assert!(session.timeline.head() < FORK);
     while !session.compare(2, 100).expect("it is kept") {}
