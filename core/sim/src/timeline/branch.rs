@@ -23,7 +23,6 @@ impl Branch {
 
     /// Returns the actions in the order of time, with their ids. An action that is moved keeps its
     /// id, and no other action gets it.
-    #[must_use]
     pub fn actions(
         &self,
     ) -> impl DoubleEndedIterator<Item = (u32, &TimedAction)> + ExactSizeIterator {
