@@ -6,7 +6,7 @@ use super::timers_wrong_until;
 use bytes::Bytes;
 use flotilla_raft::Standing;
 use flotilla_replica::ClientId;
-use flotilla_sim::{ClosedBy, ConnectionEvent, Step, Traffic, World};
+use flotilla_sim::{Address, ClosedBy, ConnectionEvent, Step, Traffic, World};
 use flotilla_types::{Duration, Instant, NodeId};
 use std::collections::{BTreeMap, VecDeque};
 
@@ -39,7 +39,8 @@ struct Server {
     /// Its own id, if it must name another member while it has no leader.
     substitutes_for: Option<NodeId>,
     leader: Option<NodeId>,
-    /// Since when it has run as a voter, without a pause or a planned wait, and with this `leader`.
+    /// Since when it has run as a voter, without a pause or a planned wait, and with this `leader`,
+    /// which it can reach.
     since: Instant,
     had_leader_at: Instant,
     /// Its longest election timeout.
@@ -77,6 +78,14 @@ pub(super) fn is_sentinel_message(event: &ConnectionEvent) -> bool {
 fn line(bytes: &[u8], index: usize) -> &str {
     let text = str::from_utf8(bytes).unwrap_or_default();
     text.lines().nth(index).unwrap_or_default()
+}
+
+/// Tells whether a server's requests reach its leader. If not, it steers its clients away once one
+/// has failed, although it still hears that leader.
+fn can_forward(world: &World, server: NodeId, leader: NodeId) -> bool {
+    let network = world.network();
+    let is_cut = network.is_cut(Address::Node(server), Address::Node(leader));
+    server == leader || !(is_cut || network.is_undialable(leader))
 }
 
 impl Discovery {
@@ -118,7 +127,8 @@ impl Discovery {
             let leader = raft.and_then(|raft| raft.recent_leader());
             let local_time = node.clock().at(now);
             let waits = (node.replica()).is_some_and(|own| own.is_in_planned_wait(local_time));
-            if server.leader != leader || raft.is_none() || waits {
+            let is_stranded = leader.is_some_and(|leader| !can_forward(world, node.id(), leader));
+            if server.leader != leader || raft.is_none() || waits || is_stranded {
                 server.since = now;
             }
             let earlier = server.timers_wrong_until;
